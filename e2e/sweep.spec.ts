@@ -4,7 +4,7 @@ import path from 'node:path'
 import type { Page } from '@playwright/test'
 import { startServer } from '../src/cli/server/server.ts'
 import { sweepRoutes } from '../src/extras/experiments/commands/sweep/routes.ts'
-import { sweepUnderWay } from '../src/extras/experiments/page/sweep/sweep.fixture.ts'
+import { createRunningSweep } from '../src/extras/experiments/page/sweep/sweep.fixture.ts'
 import type { SweepSummary } from '../src/extras/experiments/sweep/sweep-summary.ts'
 import { expectPrintable, violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
@@ -38,7 +38,7 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   await expect(page.getByRole('alert')).toContainText(
     'other.json: schema: got "tabswarm/summary/1"; expected summary.json',
   )
-  await open('summary.json', sweepUnderWay)
+  await open('summary.json', createRunningSweep)
   await expect(page.getByRole('alert')).toHaveCount(0)
   await expect(page.getByRole('status')).toContainText('5 of 7 done')
   // The field is cleared, so that the same file can be chosen again.
@@ -96,9 +96,9 @@ test('the page follows a sweep that goes on', async ({ page }) => {
   try {
     await page.goto(new URL('sweep.html?follow', server.url).href)
     await expect(page.getByRole('alert')).toContainText('no results yet')
-    await write(sweepUnderWay)
+    await write(createRunningSweep)
     await expect(page.getByRole('status')).toContainText('5 of 7 done')
-    await write({ ...sweepUnderWay, runCount: 8 })
+    await write({ ...createRunningSweep, runCount: 8 })
     await expect(page.getByRole('status')).toContainText('5 of 8 done')
     await expect(page.getByRole('alert')).toHaveCount(0)
   } finally {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Page } from 'playwright'
 import { listLessons } from '../../src/app/lab/lessons/library/index.ts'
-import { sweepUnderWay } from '../../src/extras/experiments/page/sweep/sweep.fixture.ts'
+import { createRunningSweep } from '../../src/extras/experiments/page/sweep/sweep.fixture.ts'
 import { openLab, readFlags } from '../support/harness.mts'
 
 const sizes = [
@@ -125,7 +125,7 @@ async function openQuadratic(page: Page): Promise<void> {
 
 async function openSweep(page: Page): Promise<void> {
   await page.goto('/sweep.html')
-  const buffer = Buffer.from(JSON.stringify(sweepUnderWay))
+  const buffer = Buffer.from(JSON.stringify(createRunningSweep))
   await page
     .locator('input[type=file]')
     .setInputFiles({ name: 'summary.json', mimeType: 'application/json', buffer })

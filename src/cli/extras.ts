@@ -56,8 +56,8 @@ export interface CommandExtra {
 
 /** What a run begins from: the run that --resume names, or the model that --from names. */
 export interface RunStart {
-  run?: InterruptedRun
-  trained?: TrainedModel | null
+  resumedRun?: InterruptedRun
+  parentModel?: TrainedModel | null
 }
 
 export interface UserDataFiles {
@@ -68,7 +68,7 @@ export interface UserDataFiles {
   /** Resolves the flags for a new run, and partitions the data. */
   prepareNewRun(flags: Flags, options: ResolveOptions): Promise<RunSettings>
   /** Partitions the data for a run that is resumed with these settings. */
-  prepareResumedRun(config: RunConfig): Promise<{ user: PartitionedUserData; notes: string[] }>
+  prepareResumedRun(config: RunConfig): Promise<{ userData: PartitionedUserData; notes: string[] }>
 }
 
 /** A model that was imported from a file, such as ONNX, and from which a run begins. */

@@ -22,6 +22,8 @@ import { enableWideSimd } from './system/wide-vectors.ts'
 
 /** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
 const SIGPIPE_EXIT_CODE = 141
+/** Likewise for SIGINT, which Ctrl-C sends: 128 + 2. */
+const SIGINT_EXIT_CODE = 130
 
 // A reader such as `| head -1` closes the pipe early, which is no error.
 for (const stream of [process.stdout, process.stderr])
@@ -43,7 +45,7 @@ try {
 } catch (error) {
   if (error instanceof Interrupted) {
     process.stderr.write(`${error.message}\n`)
-    process.exitCode = 130
+    process.exitCode = SIGINT_EXIT_CODE
   } else {
     // Errors with a `kind` tell the user what to do. Any other error is a bug in the lab, and keeps
     // its stack trace.

@@ -126,7 +126,7 @@ export function drawExperiments(experiments: Record<string, EvaluatedExperiment>
   const compared = Object.values(experiments).flatMap(({ title, compared }) =>
     compared.map((one) => ({
       ...one,
-      comparison: { ...one.comparison, says: `${title}: ${one.comparison.statement}` },
+      comparison: { ...one.comparison, statement: `${title}: ${one.comparison.statement}` },
     })),
   )
   return renderSvg(drawDifferences(compared))

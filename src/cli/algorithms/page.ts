@@ -14,12 +14,12 @@ import { type FieldSpec, formatMarkdownTable, listSchemaFields } from '../../lib
 import { evaluateBytesFormula, measureBytesPerStep, referenceSetup } from './bytes.ts'
 
 // The pseudocode of the optimizers in engine/optimizers.
-const ADAM_BOX = `x = x - eta weightDecay x                                (AdamW)
+const ADAM_PSEUDOCODE = `x = x - eta weightDecay x                                (AdamW)
 m = beta1 m + (1 - beta1) g,   v = beta2 v + (1 - beta2) g^2
 x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)`
-const MUON_BOX = `b = matrixBeta b + g
+const MUON_PSEUDOCODE = `b = matrixBeta b + g
 x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(g + matrixBeta b)`
-const MUON_SGD_BOX = `b = matrixBeta b + g
+const MUON_SGD_PSEUDOCODE = `b = matrixBeta b + g
 x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
 
 const definitions = algorithms as readonly AlgorithmDefinition[]
@@ -92,13 +92,13 @@ The mixing matrix is computed again, and all continue from the furthest step. A 
 | \`muon-sgd\` | as in Jordan's airbench, for [short runs](../cifar10.md#the-fast-recipe) of networks that normalize: matrices keep their length and have no weight decay; the rest takes Nesterov's steps with beta1 |
 
 \`\`\`
-${ADAM_BOX}
+${ADAM_PSEUDOCODE}
 
 Matrices with muon:
-${MUON_BOX}
+${MUON_PSEUDOCODE}
 
 Matrices with muon-sgd:
-${MUON_SGD_BOX}
+${MUON_SGD_PSEUDOCODE}
 \`\`\`
 
 With \`adamw\` and \`muon\`, \`weightDecay\` is only in the first line; otherwise it is part of the gradients g. orthogonal(v) is v with all singular values near 1, by five Newton-Schulz steps (\`muon-sgd\`: three); with \`muon\`, the factor before it (Liu and others 2025, arXiv 2502.16982) makes a step about as long as AdamW's. b, m, v and t stay with their worker; a [client's](partitions.md#cross-device-federated-learning) momentum ends with its turn.
@@ -143,7 +143,7 @@ async function renderSection(
     partners,
     topologies,
   } = definition
-  const formatMegabytes = (countUses: number) => `${(countUses / 1e6).toFixed(3)} MB`
+  const formatMegabytes = (bytes: number) => `${(bytes / 1e6).toFixed(3)} MB`
   const [computedBytesText, measuredBytesText] = [
     evaluateBytesFormula(bytesPerStep),
     await measureBytesPerStep(definition, backend),
@@ -153,8 +153,8 @@ async function renderSection(
     measuredBytesText === computedBytesText ? '' : `, measured ${measuredBytesText}`
   const bytesText =
     partners === 'nobody' ? '' : ` ${bytesPerStep}: ${computedBytesText}${measuredText}.`
-  const commonFields = fields.filter((field) => sharedFieldByKey.has(getSharingKey(field)))
-  const ownFields = fields.filter((field) => !commonFields.includes(field))
+  const sharedFields = fields.filter((field) => sharedFieldByKey.has(getSharingKey(field)))
+  const ownFields = fields.filter((field) => !sharedFields.includes(field))
   return [
     `## ${title}: \`${id}\``,
     '',
@@ -175,8 +175,8 @@ async function renderSection(
     ...(topologies
       ? [`**Runs on:** ${topologies.names.join(', ')}. ${topologies.reason}`, '']
       : []),
-    ...(commonFields.length > 0
-      ? [`- ${commonFields.map(({ path, initial }) => `\`${path}\` ${initial}`).join(', ')}`]
+    ...(sharedFields.length > 0
+      ? [`- ${sharedFields.map(({ path, initial }) => `\`${path}\` ${initial}`).join(', ')}`]
       : []),
     ...ownFields.map((field) =>
       field.kind === 'lines'
@@ -199,7 +199,7 @@ const DPA_REPOSITORY = 'Diyako754/DPA'
 /**
  * By algorithm id: the GitHub repository of its authors, and what a comparison with it has found.
  */
-const authorsCode: Record<string, [string, string]> = {
+const authorsCodeById: Record<string, [string, string]> = {
   gut: [
     GUT_REPOSITORY,
     'The rules are equal at a constant learning rate. They keep the model before gossip, and the lab the one after it',
@@ -227,7 +227,7 @@ const authorsCode: Record<string, [string, string]> = {
 }
 
 function describeChecks({ id, equations }: AlgorithmDefinition, hasCases: boolean): string {
-  const [repository, findings] = authorsCode[id] ?? []
+  const [repository, findings] = authorsCodeById[id] ?? []
   const code = repository && `[the authors’ code](https://github.com/${repository}). ${findings}`
   return (
     [!equations && 'its pseudocode', hasCases && 'reference cases', code]

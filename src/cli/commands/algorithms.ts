@@ -16,8 +16,8 @@ import { projectFolder } from '../system/paths.ts'
 import { resolveDefaultPath } from '../system/user-paths.ts'
 
 /**
- * Reference cases are trajectories of a second implementation. These are for time-varying
- * topologies.
+ * A reference case is the trajectory of a second implementation of an algorithm. The cases in this
+ * folder ship with the lab, and cover time-varying topologies.
  */
 const BUNDLED_CASES_FOLDER = 'src/cluster/reference/cases'
 

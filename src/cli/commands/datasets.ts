@@ -91,50 +91,50 @@ async function runForBackbone({ from, force, part, skipChecksum }: DatasetsOptio
       'model',
       `${part ? '--part' : '--skip-checksum'}: does not go with the backbone, which must be the same everywhere`,
     )
-  const line = createProgressLine(backbone.title)
+  const progressLine = createProgressLine(backbone.title)
   const signal = createInterruptSignal()
   const onProgress = ({ stage, fraction, detail }: DatasetProgress) =>
-    line.update(stage, fraction, detail)
+    progressLine.update(stage, fraction, detail)
   const preparation =
     from || force
       ? prepareBackbone({ from, signal, onProgress })
       : ensureBackbone({ signal, onProgress })
   await preparation.catch((error) => Promise.reject(signal.aborted ? new Interrupted() : error))
-  line.finish(`ready (${backbone.credit})`)
+  progressLine.finish(`ready (${backbone.credit})`)
 }
 
 async function runForPublishedDataset(
   name: PublishedDatasetName,
   options: DatasetsOptions,
 ): Promise<void> {
-  const format = datasetFormats[name]
-  const line = createProgressLine(format.title)
+  const dataset = datasetFormats[name]
+  const progressLine = createProgressLine(dataset.title)
   const existingDataset = await findFileDataset(datasetsFolder, name)
   if (existingDataset && !options.force && !options.from) {
-    line.finish(`ready (${existingDataset.manifest.source}); --force prepares it again`)
+    progressLine.finish(`ready (${existingDataset.manifest.source}); --force prepares it again`)
     return
   }
   const source = options.from
-    ? await findLocalSource(format, path.resolve(options.from), options.part)
-    : await findExistingCopy(format)
+    ? await findLocalSource(dataset, path.resolve(options.from), options.part)
+    : await findExistingCopy(dataset)
   if (options.from && !source)
     throw new LabError(
       'dataset',
-      `${path.resolve(options.from)}: no ${format.title} there; expected ${getFileFormat(format).describeExpectedFiles(format)}.`,
+      `${path.resolve(options.from)}: no ${dataset.title} there; expected ${getFileFormat(dataset).describeExpectedFiles(dataset)}.`,
     )
   const startedAtMs = performance.now()
   const signal = createInterruptSignal()
   try {
-    const manifest = await prepareDataset(format, {
+    const manifest = await prepareDataset(dataset, {
       root: datasetsFolder,
       source,
       keepsExisting: !options.force && !options.from,
       skipChecksum: options.skipChecksum,
-      onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
+      onProgress: ({ stage, fraction, detail }) => progressLine.update(stage, fraction, detail),
       signal,
     })
     const trainCount = manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
-    line.finish(
+    progressLine.finish(
       `${trainCount} training and ${manifest.testRecords} test images from ${manifest.source}, ${((performance.now() - startedAtMs) / 1000).toFixed(1)} s`,
     )
   } catch (error) {

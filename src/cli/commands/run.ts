@@ -50,15 +50,15 @@ export function createRunCommand(extras: Extras): Command {
     )
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
   return addConfigFlags(command).action(async (flags: RunCommandFlags) => {
-    const run = await planRun(extras, flags, command, false)
-    const { config, user: userData } = run
+    const run = await planRun(extras, flags, command, { isSimulated: false })
+    const { config, userData } = run
     const bandwidthWarning =
       !flags.headlessWorkers &&
       !run.resumed &&
       wouldBenefitFromCompression(config) &&
       describeTrafficCost(config, await estimateWebRtcSecondsPerStep(config))
     if (bandwidthWarning) console.error(`${bandwidthWarning} --value-bits 2 saves most of it.`)
-    if (run.resumed?.saved.links)
+    if (run.resumed?.checkpoint.links)
       console.error(
         'The run had simulated links. From here on, it has the real ones of this machine.',
       )
@@ -84,8 +84,8 @@ export function createRunCommand(extras: Extras): Command {
         ? (await import('../worker/run-headless.ts')).runHeadless(runToTrain)
         : (await import('../tabs/run-in-tabs.ts')).runInTabs(runToTrain, flags)
     })
-    // The advice on the bottleneck may be to use direct links, which workers without a browser
-    // lack.
+    // The line about the bottleneck is only for tabs. It may advise direct links between the tabs
+    // of one browser, which workers without a browser lack.
     await printRunResult(outcome, flags, async () =>
       flags.headlessWorkers
         ? ''

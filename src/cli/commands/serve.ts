@@ -15,6 +15,8 @@ import { createProgressLine } from '../system/progress.ts'
 import { ensurePrerequisites } from '../system/set-up.ts'
 
 const DEFAULT_PORT = 5173
+/** How many ports above the default are tried if that is taken. */
+const FALLBACK_PORTS = 50
 
 interface ServeOptions {
   port?: number
@@ -87,7 +89,7 @@ async function serve(options: ServeOptions): Promise<void> {
   const { port, host, relayPort, address, ice = [], allow = [], open } = options
   const usesRelay = options.relay || relayPort !== undefined
   const servesLan = options.lan || usesRelay || address !== undefined
-  const ports = { port: port ?? DEFAULT_PORT, extraPorts: port === undefined ? 50 : 0 }
+  const ports = { port: port ?? DEFAULT_PORT, extraPorts: port === undefined ? FALLBACK_PORTS : 0 }
   await ensurePrerequisites({ build: true })
   // These modules are slow to load, and other commands do not need them.
   const { formatLanAnnouncement, listLanAddresses, prepareLan, listOwnHostNames } = await import(

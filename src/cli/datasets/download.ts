@@ -21,8 +21,8 @@ export const DOWNLOAD_TICK_MS = 1_000
  */
 const MIN_TRIAL_TICKS = 5
 /**
- * A mirror whose connection breaks is asked again if it has brought new bytes, up to this many
- * times.
+ * A mirror whose connection breaks is asked again, up to this many times, if it has delivered new
+ * bytes.
  */
 const MAX_BREAKS = 5
 

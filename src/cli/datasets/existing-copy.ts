@@ -28,13 +28,13 @@ export interface SearchRoots {
  * beside the project's folder, and where Keras, torchvision and Hugging Face put their downloads.
  */
 export async function findExistingCopy(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   searchRoots: SearchRoots = { project: projectFolder, current: userFolder, home: homedir() },
 ): Promise<LocalSource | null> {
   const configuredPath = process.env.TABSWARM_DATASETS
   if (configuredPath) {
     const location = path.resolve(resolveInputPath(configuredPath))
-    const source = await findLocalSource(format, location).catch((error: unknown) => {
+    const source = await findLocalSource(dataset, location).catch((error: unknown) => {
       throw new LabError(
         'dataset',
         `TABSWARM_DATASETS names ${location}, which does not exist; correct or unset it.`,
@@ -42,31 +42,31 @@ export async function findExistingCopy(
       )
     })
     // TABSWARM_DATASETS may name the files of another data set.
-    if (source && !(await isOtherDataset(format, source))) return source
+    if (source && !(await isOtherDataset(dataset, source))) return source
     process.stderr.write(
-      `TABSWARM_DATASETS names ${location}, which has no ${format.title}; looking elsewhere.\n`,
+      `TABSWARM_DATASETS names ${location}, which has no ${dataset.title}; looking elsewhere.\n`,
     )
   }
   const sharedCopy = await findLocalSource(
-    format,
+    dataset,
     path.resolve(searchRoots.project, '../shared/datasets'),
   ).catch(() => null)
   const officialCopy =
-    sharedCopy ?? (format.python && (await findPythonCopy(format, format.python, searchRoots)))
-  return officialCopy ?? findInHubCache(format, searchRoots)
+    sharedCopy ?? (dataset.python && (await findPythonCopy(dataset, dataset.python, searchRoots)))
+  return officialCopy ?? findInHubCache(dataset, searchRoots)
 }
 
 async function findInHubCache(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   { home }: SearchRoots,
 ): Promise<LocalSource | null> {
-  if (!format.huggingFace) return null
+  if (!dataset.huggingFace) return null
   const { HF_HUB_CACHE, HF_HOME, XDG_CACHE_HOME } = process.env
   const hubHome = HF_HOME || path.join(XDG_CACHE_HOME || path.join(home, '.cache'), 'huggingface')
   const cache = HF_HUB_CACHE || path.join(hubHome, 'hub')
   const source = await findParquet(
-    format,
-    path.join(cache, `datasets--${format.huggingFace.repository.replace('/', '--')}`),
+    dataset,
+    path.join(cache, `datasets--${dataset.huggingFace.repository.replace('/', '--')}`),
   )
   return source && { ...source, isOptional: true }
 }
@@ -76,7 +76,7 @@ async function findInHubCache(
  * count here: `data` is a common name, and a `train.bin` in it could be anything.
  */
 async function findPythonCopy(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   python: PythonVersion,
   { current, home }: SearchRoots,
 ): Promise<LocalSource | null> {
@@ -88,7 +88,7 @@ async function findPythonCopy(
     ...kerasFolders.flatMap((folder) => (folder ? path.resolve(current, folder, 'datasets') : [])),
     // torchvision has no default, but its tutorials say root='./data'.
     path.join(current, 'data'),
-    path.join(current, 'data', format.name),
+    path.join(current, 'data', dataset.name),
   ]
   const listCandidates = (...names: string[]) =>
     roots.flatMap((root) => names.map((name) => path.join(root, name)))
@@ -96,7 +96,7 @@ async function findPythonCopy(
   // Keras names its download after the folder, and newer versions of Keras 3 add `-target`.
   const { folder, archive } = python
   for (const location of listCandidates(folder, `${folder}-target/${folder}`))
-    if (await isOfficialFolder(format, location))
+    if (await isOfficialFolder(dataset, location))
       return { kind: 'folder', path: location, ...sourceFlags }
   // An archive of another size is an unfinished download.
   for (const location of listCandidates(

@@ -34,7 +34,7 @@ export interface LocalSource {
  * @throws LabError `dataset` when `location` does not exist
  */
 export async function findLocalSource(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   location: string,
   isPartial = false,
 ): Promise<LocalSource | null> {
@@ -42,11 +42,11 @@ export async function findLocalSource(
     throw new LabError('dataset', `${location}: no such file or folder.`, { cause: error })
   })
   if (stats.isFile() && location.endsWith('.parquet'))
-    return findParquet(format, path.dirname(location), isPartial)
-  if (stats.isFile() && format.archive && !getFileFormat(format).findOfficialName(location))
+    return findParquet(dataset, path.dirname(location), isPartial)
+  if (stats.isFile() && dataset.archive && !getFileFormat(dataset).findOfficialName(location))
     return { kind: 'archive', path: location, isPartial }
-  if (stats.isFile()) return findFolder(format, path.dirname(location), [''], isPartial)
-  return searchFolder(format, location, isPartial, MAX_SEARCH_DEPTH)
+  if (stats.isFile()) return findFolder(dataset, path.dirname(location), [''], isPartial)
+  return searchFolder(dataset, location, isPartial, MAX_SEARCH_DEPTH)
 }
 
 const MAX_SEARCH_DEPTH = 2
@@ -56,26 +56,26 @@ const MAX_SEARCH_DEPTH = 2
  * archive into a folder of its name.
  */
 async function searchFolder(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   folder: string,
   isPartial: boolean,
   depth: number,
 ): Promise<LocalSource | null> {
   const source =
-    (await findOfficialFiles(format, folder, isPartial)) ??
-    (await findParquet(format, folder, isPartial))
+    (await findOfficialFiles(dataset, folder, isPartial)) ??
+    (await findParquet(dataset, folder, isPartial))
   if (source || depth === 0) return source
   // This matches `cifar10`, `CIFAR-10` and `cifar_10`, but not `cifar100`. It also matches
   // `archive`, because Kaggle calls every download archive.zip.
   const likelyNamePattern = new RegExp(
-    `${format.name.replace(/-|(?<=\D)(?=\d)/g, '.?')}(?!\\d)|^archive`,
+    `${dataset.name.replace(/-|(?<=\D)(?=\d)/g, '.?')}(?!\\d)|^archive`,
     'i',
   )
   for (const name of await listNames(folder)) {
     const nestedSource =
       likelyNamePattern.test(name) &&
-      (await searchFolder(format, path.join(folder, name), isPartial, depth - 1))
-    if (nestedSource && !(await isOtherDataset(format, nestedSource))) return nestedSource
+      (await searchFolder(dataset, path.join(folder, name), isPartial, depth - 1))
+    if (nestedSource && !(await isOtherDataset(dataset, nestedSource))) return nestedSource
   }
   return null
 }
@@ -109,35 +109,35 @@ const listNames = (folder: string): Promise<string[]> => readdir(folder).catch((
  * Looks for the official folder or archive, first of the binary version and then of the Python one.
  */
 async function findOfficialFiles(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   location: string,
   isPartial: boolean,
 ): Promise<LocalSource | null> {
-  const { archive, ownersFile, python } = format
+  const { archive, ownersFile, python } = dataset
   const archives = archive
     ? [archive.fileName, ...(ownersFile ? [ownersFile, 'matlab.zip'] : [])]
     : []
   const addPartSuffixes = (names: string[]) => names.flatMap((name) => [name, `${name}-part`])
   const source =
-    (await findFolder(format, location, ['', ...addPartSuffixes(format.folders)], isPartial)) ??
+    (await findFolder(dataset, location, ['', ...addPartSuffixes(dataset.folders)], isPartial)) ??
     (await findArchive(location, archives, isPartial))
   if (source || !python) return source
-  // The second is where Keras 3 unpacks it.
+  // Keras 3 unpacks the archive into a folder whose name ends in `-target`.
   const folders = [...addPartSuffixes([python.folder]), `${python.folder}-target/${python.folder}`]
   return (
-    (await findFolder(format, location, folders, isPartial)) ??
+    (await findFolder(dataset, location, folders, isPartial)) ??
     findArchive(location, [python.archive.fileName, `${python.folder}.tar.gz`], isPartial)
   )
 }
 
 async function findFolder(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   location: string,
   names: string[],
   isPartial: boolean,
 ): Promise<LocalSource | null> {
   for (const folder of names.map((name) => (name ? path.join(location, name) : location)))
-    if (await isOfficialFolder(format, folder))
+    if (await isOfficialFolder(dataset, folder))
       return { kind: 'folder', path: folder, isPartial: isPartial || folder.endsWith('-part') }
   return null
 }
@@ -154,13 +154,13 @@ async function findArchive(
 }
 
 export async function isOtherDataset(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   { kind, path: location }: LocalSource,
 ): Promise<boolean> {
   if (kind === 'parquet') return false
   const files =
-    kind === 'archive' ? [await openLazyFile(location)] : await openOfficialFiles(format, location)
-  return getFileFormat(format).isOtherDataset(format, files)
+    kind === 'archive' ? [await openLazyFile(location)] : await openOfficialFiles(dataset, location)
+  return getFileFormat(dataset).isOtherDataset(dataset, files)
 }
 
 /** Opens a file without reading it. Messages to the user name its whole path. */
@@ -168,9 +168,9 @@ export const openLazyFile = async (location: string): Promise<File> =>
   new File([await openAsBlob(location)], location)
 
 /** Opens those of the official files that are in a folder. */
-const openOfficialFiles = async (format: PublishedDataset, folder: string): Promise<File[]> => {
+const openOfficialFiles = async (dataset: PublishedDataset, folder: string): Promise<File[]> => {
   const filePaths = await Promise.all(
-    [...format.trainFiles, ...format.testFiles].map((name) => findFile(format, folder, name)),
+    [...dataset.trainFiles, ...dataset.testFiles].map((name) => findFile(dataset, folder, name)),
   )
   return Promise.all(
     filePaths.flatMap((location) => (location === null ? [] : openLazyFile(location))),
@@ -181,23 +181,26 @@ const openOfficialFiles = async (format: PublishedDataset, folder: string): Prom
  * Recognizes the official folder by its training files, because other versions of the data set have
  * the same `batches.meta.txt`.
  */
-export async function isOfficialFolder(format: PublishedDataset, folder: string): Promise<boolean> {
+export async function isOfficialFolder(
+  dataset: PublishedDataset,
+  folder: string,
+): Promise<boolean> {
   if (await isFile(path.join(folder, 'manifest.json'))) return false
-  return (await findFile(format, folder, format.trainFiles[0])) !== null
+  return (await findFile(dataset, folder, dataset.trainFiles[0])) !== null
 }
 
 /**
  * Finds an official file in a folder. Some may be compressed, and may have been renamed a little.
  */
 async function findFile(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   folder: string,
   fileName: string,
 ): Promise<string | null> {
-  const { findOfficialName } = getFileFormat(format)
+  const { findOfficialName } = getFileFormat(dataset)
   const names = (await listNames(folder)).filter((name) => findOfficialName(name) === fileName)
-  // The official name itself comes first. And `train`, a file of CIFAR-100, is also a common name
-  // for a folder.
+  // The exact official name is preferred. Folders are skipped, because `train`, a file of
+  // CIFAR-100, is also a common name for a folder.
   for (const file of [fileName, ...names].map((name) => path.join(folder, name)))
     if (await isFile(file)) return file
   return null
@@ -215,24 +218,24 @@ const isFile = (file: string) =>
  * @throws LabError `dataset` naming the file that is missing
  */
 export async function readOfficialFolder(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   folder: string,
   isPartial: boolean,
 ): Promise<OfficialFiles> {
-  const { mayLackTrainFiles, read } = getFileFormat(format)
+  const { mayLackTrainFiles, read } = getFileFormat(dataset)
   const requiredFiles =
     isPartial && mayLackTrainFiles
-      ? [format.trainFiles[0], ...format.testFiles]
-      : [...format.trainFiles, ...format.testFiles]
+      ? [dataset.trainFiles[0], ...dataset.testFiles]
+      : [...dataset.trainFiles, ...dataset.testFiles]
   for (const fileName of requiredFiles) {
-    const file = (await findFile(format, folder, fileName)) ?? path.join(folder, fileName)
+    const file = (await findFile(dataset, folder, fileName)) ?? path.join(folder, fileName)
     await access(file, constants.R_OK).catch((error: unknown) => {
       throw new LabError(
         'dataset',
-        `${file}: cannot be read (${(error as Error).message}); the ${format.title} folder needs ${[...format.trainFiles, ...format.testFiles].join(', ')}${format.python ? ' (without .bin in the Python version)' : ''}.`,
+        `${file}: cannot be read (${(error as Error).message}); the ${dataset.title} folder needs ${[...dataset.trainFiles, ...dataset.testFiles].join(', ')}${dataset.python ? ' (without .bin in the Python version)' : ''}.`,
         { cause: error },
       )
     })
   }
-  return read(format, await openOfficialFiles(format, folder))
+  return read(dataset, await openOfficialFiles(dataset, folder))
 }

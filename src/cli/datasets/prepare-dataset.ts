@@ -70,56 +70,56 @@ export class DownloadError extends LabError {
  * when it fires
  */
 export async function prepareDataset(
-  format: PublishedDataset,
+  publishedDataset: PublishedDataset,
   options: PrepareDatasetOptions,
 ): Promise<DatasetManifest> {
   const { source, signal } = options
-  if (!source) return prepareFromDownload(format, options)
+  if (!source) return prepareFromDownload(publishedDataset, options)
   try {
     const origin =
       source.kind === 'parquet'
-        ? `of Hugging Face's ${format.huggingFace?.repository}`
+        ? `of Hugging Face's ${publishedDataset.huggingFace?.repository}`
         : path.basename(source.path)
-    return await convertAndStore(format, source, `local copy ${origin}`, options)
+    return await convertAndStore(publishedDataset, source, `local copy ${origin}`, options)
   } catch (error) {
     signal?.throwIfAborted()
     if (!source.isOptional || !(error instanceof LabError)) throw error
     process.stderr.write(
-      `\nDownloading ${format.title}, because the copy on this machine cannot be used: ${error.message}\n`,
+      `\nDownloading ${publishedDataset.title}, because the copy on this machine cannot be used: ${error.message}\n`,
     )
-    return prepareFromDownload(format, options)
+    return prepareFromDownload(publishedDataset, options)
   }
 }
 
 async function prepareFromDownload(
-  format: PublishedDataset,
+  publishedDataset: PublishedDataset,
   options: PrepareDatasetOptions,
 ): Promise<DatasetManifest> {
   const { onProgress, signal } = options
-  const sources = listDownloadSources(format, options)
+  const sources = listDownloadSources(publishedDataset, options)
   return downloadFromBestSource({
     sources,
-    findResult: () => findExistingManifest(format, options),
+    findResult: () => findExistingManifest(publishedDataset, options),
     onProgress,
     signal,
   }).catch((cause: unknown) => {
     signal?.throwIfAborted()
-    throw new DownloadError(format, cause)
+    throw new DownloadError(publishedDataset, cause)
   })
 }
 
 /** Hugging Face comes first, because the official host of CIFAR-10 can take most of an hour. */
 function listDownloadSources(
-  format: PublishedDataset,
+  publishedDataset: PublishedDataset,
   options: PrepareDatasetOptions,
 ): DownloadSource<DatasetManifest>[] {
-  const { name, archive, downloads, huggingFace } = format
+  const { name, archive, downloads, huggingFace } = publishedDataset
   const { downloadsRoot = downloadsFolder } = options
   // Separate files get a folder, because those of another data set may have the same names.
   const folder = path.join(downloadsRoot, name)
   // The download has already verified the checksums.
   const createConverter = (kind: LocalSource['kind'], location: string, origin: string) => () =>
-    convertAndStore(format, { kind, path: location, isPartial: false }, origin, {
+    convertAndStore(publishedDataset, { kind, path: location, isPartial: false }, origin, {
       ...options,
       skipChecksum: true,
     })
@@ -163,30 +163,34 @@ async function findExistingManifest(
 
 /** @param origin where the files come from, for the manifest */
 async function convertAndStore(
-  format: PublishedDataset,
+  publishedDataset: PublishedDataset,
   source: LocalSource,
   origin: string,
   options: PrepareDatasetOptions,
 ) {
   const { root, signal, onProgress = () => {} } = options
-  const preparedDataset = await prepareImages(format, await readFiles(format, source, options), {
-    partial: source.isPartial,
-    source: origin,
-    onProgress: (fraction) => onProgress({ stage: 'convert', fraction, detail: '' }),
-    pause: async () => {
-      await nextTurn()
-      signal?.throwIfAborted()
+  const preparedDataset = await prepareImages(
+    publishedDataset,
+    await readFiles(publishedDataset, source, options),
+    {
+      partial: source.isPartial,
+      source: origin,
+      onProgress: (fraction) => onProgress({ stage: 'convert', fraction, detail: '' }),
+      pause: async () => {
+        await nextTurn()
+        signal?.throwIfAborted()
+      },
     },
-  })
+  )
   onProgress({ stage: 'store', fraction: 0, detail: '' })
-  const existingManifest = await findExistingManifest(format, options)
+  const existingManifest = await findExistingManifest(publishedDataset, options)
   if (!existingManifest) await storePreparedDataset(root, preparedDataset, signal)
   onProgress({ stage: 'store', fraction: 1, detail: '' })
   return existingManifest ?? preparedDataset.manifest
 }
 
 async function readFiles(
-  format: PublishedDataset,
+  publishedDataset: PublishedDataset,
   source: LocalSource,
   options: PrepareDatasetOptions,
 ): Promise<OfficialFiles> {
@@ -194,14 +198,18 @@ async function readFiles(
     options.signal?.throwIfAborted()
     options.onProgress?.({ stage, fraction, detail: '' })
   }
-  if (source.kind === 'folder') return readOfficialFolder(format, source.path, source.isPartial)
-  if (source.kind === 'parquet' && format.huggingFace) {
+  if (source.kind === 'folder')
+    return readOfficialFolder(publishedDataset, source.path, source.isPartial)
+  if (source.kind === 'parquet' && publishedDataset.huggingFace) {
     const { readCifarParquet } = await import('./cifar-parquet.ts')
-    return readCifarParquet(format, format.huggingFace, source.path, (fraction) =>
-      onProgress('unpack', fraction),
+    return readCifarParquet(
+      publishedDataset,
+      publishedDataset.huggingFace,
+      source.path,
+      (fraction) => onProgress('unpack', fraction),
     )
   }
-  return getFileFormat(format).read(format, [await openLazyFile(source.path)], {
+  return getFileFormat(publishedDataset).read(publishedDataset, [await openLazyFile(source.path)], {
     skipChecksum: options.skipChecksum,
     onProgress,
   })
@@ -234,11 +242,11 @@ export async function ensureDataset(
     )
   const preparedDataset = await findFileDataset(root, name)
   if (preparedDataset) return preparedDataset
-  const format = datasetFormats[name]
+  const publishedDataset = datasetFormats[name]
   try {
-    await prepareDataset(format, {
+    await prepareDataset(publishedDataset, {
       root,
-      source: await findExistingCopy(format),
+      source: await findExistingCopy(publishedDataset),
       onProgress,
       signal,
       keepsExisting: true,

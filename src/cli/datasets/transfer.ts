@@ -128,7 +128,7 @@ export async function transferRange(
     return createBrokenOutcome(`the file has ${bytes} bytes`)
   } catch (error) {
     signal?.throwIfAborted()
-    // No other mirror helps against a full disk.
+    // A failure to write, such as a full disk, would also happen with every other mirror.
     if ((error as NodeJS.ErrnoException).syscall === 'write') throw error
     if (isAbandoned) return { kind: 'abandoned' }
     const { reason, isTransient } = diagnoseFailure(

@@ -1,7 +1,8 @@
 /*
  * Defines a command-line flag for each setting of a run, and resolves the flags, together with a
  * `--config` file, to a configuration. On the way, the flags become a draft: the settings that the
- * user has given, as text, keyed by paths such as `algorithm.localSteps`.
+ * user has given, as text, keyed by paths such as `algorithm.localSteps`. Choices are the same
+ * settings, parsed. A setting's origin says what decided its value; `schema` means the default.
  */
 
 import { type Command, Option } from 'commander'
@@ -357,7 +358,7 @@ export async function readGivenSettings(flags: Record<string, unknown>, resumedC
     file &&
     getFrontEndBehavior(file.version).findsGivenSplit &&
     file.origins[path] === 'schema'
-  const given: Record<string, unknown> = {
+  const givenSettings: Record<string, unknown> = {
     ...(file && toDraft(filterValues(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
@@ -365,6 +366,7 @@ export async function readGivenSettings(flags: Record<string, unknown>, resumedC
     ...resumedConfig,
   }
   const readNumber = (path: 'workers' | 'batchSize') =>
-    parseFieldNumber(path, String(given[path] ?? defaultConfig[path])) ?? defaultConfig[path]
-  return { given, readNumber }
+    parseFieldNumber(path, String(givenSettings[path] ?? defaultConfig[path])) ??
+    defaultConfig[path]
+  return { given: givenSettings, readNumber }
 }

@@ -79,9 +79,9 @@ export function listLanAddresses(interfaces: Interfaces = networkInterfaces()): 
         ({ family, internal, address }) =>
           family === 'IPv4' && !internal && !LINK_LOCAL.test(address),
       )
-      .map(({ address }) => ({ address, virtual: VIRTUAL_INTERFACE.test(name) })),
+      .map(({ address }) => ({ address, isVirtual: VIRTUAL_INTERFACE.test(name) })),
   )
-  const likeliestFirst = usableAddresses.sort((a, b) => Number(a.virtual) - Number(b.virtual))
+  const likeliestFirst = usableAddresses.sort((a, b) => Number(a.isVirtual) - Number(b.isVirtual))
   return [...new Set(likeliestFirst.map(({ address }) => address))]
 }
 

@@ -50,7 +50,7 @@ export async function readInterruptedRun(
       `--resume got ${JSON.stringify(resumePath)}, which does not exist; expected the folder of a run`,
     )
   if (entry.isDirectory())
-    return { folder: resumePath, saved: await readRunFolder(resumePath, flags) }
+    return { folder: resumePath, checkpoint: await readRunFolder(resumePath, flags) }
   const checkpoint = await readCheckpointFile(resumePath)
   // A checkpoint from a run's folder holds only the length of metrics.jsonl, instead of the
   // metrics.
@@ -58,7 +58,7 @@ export async function readInterruptedRun(
     throw new ResultsError(
       `--resume got ${JSON.stringify(resumePath)}; expected its folder, ${path.dirname(resumePath)}, where the metrics are`,
     )
-  return { folder: null, saved: checkpoint }
+  return { folder: null, checkpoint }
 }
 
 async function readRunFolder(folder: string, flags: ResumeFlags): Promise<OpenedCheckpoint> {

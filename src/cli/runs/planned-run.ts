@@ -84,7 +84,7 @@ export async function planRun(
   extras: Extras,
   flags: RunFlags,
   command: Command,
-  isSimulated: boolean,
+  { isSimulated }: { isSimulated: boolean },
 ): Promise<PlannedRun & RunSettings> {
   if (flags.from !== undefined && flags.resume !== undefined)
     throw new ConfigError([
@@ -107,12 +107,12 @@ export async function planRun(
     extras,
     completedFlags,
     { isSimulated, found: parentSettings },
-    { run: resumed, trained: parentModel },
+    { resumedRun: resumed, parentModel },
     resumed ? undefined : importedModel?.listNotes,
   )
   const initialModel =
     parentModel ?? (resumed ? undefined : importedModel?.buildInitialModel(run.config))
-  const isLonger = run.config.steps !== resumed?.saved.config.steps
+  const isLonger = run.config.steps !== resumed?.checkpoint.config.steps
   const hasOutFlag = command.getOptionValueSource('out') === 'cli'
   if (resumed?.folder && hasOutFlag && !isLonger)
     throw new ConfigError([
@@ -170,12 +170,12 @@ function getLoraFlags(initialModel: TrainedModel): Record<string, string> {
   )
 }
 
-/** What the function that trains the workers gets, whether they are simulated or in tabs. */
+/** The arguments of the function that trains a run's workers, in a simulation or in tabs. */
 export interface RunToTrain {
   extras: Extras
   config: RunConfig
   shards?: Examples[]
-  saved?: SavedWorkers
+  savedWorkers?: SavedWorkers
   progress: RunProgress
   recorder: RunRecorder
 }
@@ -186,11 +186,11 @@ export async function executeRun<Result extends RecordedRun>(
   run: PlannedRun,
   train: (run: RunToTrain) => Promise<Result>,
 ) {
-  const { config, out, links, resumed, initialModel, user: userData, notes, dataFlags } = run
+  const { config, out, links, resumed, initialModel, userData, notes, dataFlags } = run
   if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
   const progress = new RunProgress(config)
   const savedWorkers =
-    resumed?.saved.readWorker ?? (initialModel && createWorkersFromModel(initialModel, config))
+    resumed?.checkpoint.readWorker ?? (initialModel && createWorkersFromModel(initialModel, config))
   const createModelSideFiles = (name: string, model: TrainedModel) =>
     Object.assign({}, ...extras.commands.map((extra) => extra.createModelSideFiles?.(name, model)))
   let folder = out
@@ -207,7 +207,14 @@ export async function executeRun<Result extends RecordedRun>(
   }
   let averagedWeights: Float32Array | null = null
   const summary = await recordRun(
-    { ...destination, from: resumed, dataFlags, links, progress, signal: createInterruptSignal() },
+    {
+      ...destination,
+      resumedRun: resumed,
+      dataFlags,
+      links,
+      progress,
+      signal: createInterruptSignal(),
+    },
     async (recorder) => {
       const onInsight = (insight: Insight) => {
         if (insight.type === 'models' && insight.rank === 0) averagedWeights = insight.averaged
@@ -218,7 +225,7 @@ export async function executeRun<Result extends RecordedRun>(
         extras,
         config,
         shards: userData?.shards,
-        saved: savedWorkers,
+        savedWorkers,
         progress,
         recorder: { ...recorder, onInsight },
       })

@@ -52,7 +52,7 @@ export function formatRunResult(summary: RunSummary): string {
   const progressUnit = getProgressUnit({ clients: Number(config.clients) })
   // With client sampling, all workers have the same model, so the parts that compare them are left
   // out.
-  const omitWithClients = (text: string) => (progressUnit === 'round' ? '' : text)
+  const unlessClientSampling = (text: string) => (progressUnit === 'round' ? '' : text)
   const rows = [
     [
       'worker',
@@ -68,15 +68,15 @@ export function formatRunResult(summary: RunSummary): string {
   return [
     ...alignColumns(rows),
     '',
-    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracy?.averaged ?? null)}${omitWithClients(`, workers' mean ${formatPercent(accuracy?.mean ?? null)}, worst ${formatPercent(accuracy?.worst ?? null)}`)}`,
+    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracy?.averaged ?? null)}${unlessClientSampling(`, workers' mean ${formatPercent(accuracy?.mean ?? null)}, worst ${formatPercent(accuracy?.worst ?? null)}`)}`,
     ...(testSetTexts.averaged
       ? [
-          `tested: the averaged model on ${testSetTexts.averaged}${omitWithClients(`; local models on ${testSetTexts.own}`)}`,
+          `tested: the averaged model on ${testSetTexts.averaged}${unlessClientSampling(`; local models on ${testSetTexts.own}`)}`,
         ]
       : []),
     ...(languageModel
       ? [
-          `bits per character: averaged model ${formatBitsPerCharacter(loss?.averaged)}${omitWithClients(`, workers' mean ${formatBitsPerCharacter(loss?.mean)}, worst ${formatBitsPerCharacter(loss?.worst)}`)}`,
+          `bits per character: averaged model ${formatBitsPerCharacter(loss?.averaged)}${unlessClientSampling(`, workers' mean ${formatBitsPerCharacter(loss?.mean)}, worst ${formatBitsPerCharacter(loss?.worst)}`)}`,
         ]
       : []),
     ...(personalizedAccuracy && config.workers > 1
@@ -85,7 +85,7 @@ export function formatRunResult(summary: RunSummary): string {
         ]
       : []),
     ...formatTaskMetrics(summary),
-    `${omitWithClients(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${formatMegabytes(sentBytes.payload)} payload${formatPayloadShares(sentBytes)}, ${formatMegabytes(sentBytes.framing)} framing, ${formatMegabytes(sentBytes.control)} control`,
+    `${unlessClientSampling(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${formatMegabytes(sentBytes.payload)} payload${formatPayloadShares(sentBytes)}, ${formatMegabytes(sentBytes.framing)} framing, ${formatMegabytes(sentBytes.control)} control`,
     ...formatSkewLines(summary),
     ...formatAngleLines(summary),
     ...formatClientLines(summary),

@@ -100,6 +100,7 @@ export const MODEL_FILE = 'model.safetensors'
 /** The dashboard at the end of a run in tabs. */
 export const SCREENSHOT_FILE = 'dashboard.png'
 const METRICS_FILE = 'metrics.jsonl'
+const COPY_CHUNK_BYTES = 2 ** 22
 /** Each worker's results at each evaluation, for pandas and spreadsheets. */
 const WORKERS_FILE = 'workers.csv'
 
@@ -144,8 +145,8 @@ class ResultsFolder {
         ? destination.folder
         : createUniqueFolder(path.join(destination.root, createRunFolderName(facts.config))))
     const metricsFile = path.join(this.path, METRICS_FILE)
-    for (const event of resumedRun?.saved.events ?? []) summary.add(event)
-    const checkpointMetricsBytes = resumedRun?.saved.metrics
+    for (const event of resumedRun?.checkpoint.events ?? []) summary.add(event)
+    const checkpointMetricsBytes = resumedRun?.checkpoint.metrics
     this.hasCheckpoint = Boolean(existingFolder)
     if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
     else this.createFiles(resumedRun)
@@ -259,8 +260,8 @@ class ResultsFolder {
       for (const [name, content] of Object.entries(attachments ?? {}))
         await writeFileAtomically(path.join(this.path, name), content)
       await this.writeSummary(summary)
-      // Only a sweep names a `folder`. It has tables of its own, and too many runs to keep their
-      // last checkpoints.
+      // A destination without `root` belongs to a sweep. A sweep has tables of its own, and too
+      // many runs to keep their last checkpoints.
       if ('root' in this.destination) await this.writeWorkerTable()
       else if (summary.status === 'finished')
         await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
@@ -333,11 +334,11 @@ class ResultsFolder {
  */
 function* readCheckpointedMetrics({
   folder,
-  saved: { metrics },
+  checkpoint: { metrics },
 }: InterruptedRun): Generator<Buffer> {
   if (typeof metrics !== 'number') return yield gunzipSync(metrics)
   const file = openSync(path.join(String(folder), METRICS_FILE), 'r')
-  const chunk = Buffer.alloc(2 ** 22)
+  const chunk = Buffer.alloc(COPY_CHUNK_BYTES)
   try {
     for (let offset = 0; offset < metrics; offset += chunk.length)
       yield chunk.subarray(
@@ -354,8 +355,8 @@ function* readCheckpointedMetrics({
  * the same second.
  */
 function createUniqueFolder(basePath: string): string {
-  for (let number = 1; ; number++) {
-    const folder = number === 1 ? basePath : `${basePath}-${number}`
+  for (let suffix = 1; ; suffix++) {
+    const folder = suffix === 1 ? basePath : `${basePath}-${suffix}`
     try {
       mkdirSync(folder)
       return folder
@@ -455,14 +456,14 @@ export interface RecordedRun {
  */
 export async function recordRun<Result extends RecordedRun>(
   {
-    from: resumedRun = null,
+    resumedRun = null,
     dataFlags = [],
     links,
     progress,
     signal,
     ...destination
   }: ResultsDestination & {
-    from?: InterruptedRun | null
+    resumedRun?: InterruptedRun | null
     dataFlags?: readonly string[]
     links?: Checkpoint['links']
     progress: Pick<RunProgress, 'handleEvent' | 'finish'> & Partial<Pick<RunProgress, 'print'>>
@@ -501,9 +502,10 @@ export async function recordRun<Result extends RecordedRun>(
           ...new Set([...(earlierSummary?.notes ?? []), ...(destination.notes ?? [])]),
         ]
         summary.facts.wasSimulated =
-          resumedRun?.saved.simulated || earlierSummary?.privacy?.isPublic
+          resumedRun?.checkpoint.simulated || earlierSummary?.privacy?.isPublic
         /** A resumed run keeps its id, unless it is made longer. */
-        summary.facts.run = (!resumedRun?.isLonger && resumedRun?.saved.run) || summary.facts.run
+        summary.facts.run =
+          (!resumedRun?.isLonger && resumedRun?.checkpoint.run) || summary.facts.run
         results = new ResultsFolder(
           destination,
           resumedRun,

@@ -27,8 +27,8 @@ const POLL_MS = 250
  */
 const CHECKPOINT_INTERVAL = { minMs: 30_000, maxMs: 900_000, costFactor: 100 }
 /**
- * After an interrupt, workers get this long to finish their round. Each gets as long to report its
- * state.
+ * How long workers may take to finish their round after an interrupt, and also how long each may
+ * take to report its state.
  */
 const PAUSE_TIMEOUT_MS = 60_000
 

@@ -46,7 +46,7 @@ export async function resolveRunSettings(
     findInExtras(extras, (extra) => extra.findData?.(flags, start))
   const userFiles = await findData(givenFlags, start)
   const flags = userFiles ? { ...givenFlags, dataset: userFiles.dataset } : givenFlags
-  const checkpoint = start.run?.saved
+  const checkpoint = start.resumedRun?.checkpoint
   const { print } = createProgressLine('run')
   const prepareNewRun = userFiles?.prepareNewRun ?? resolveNewRun
   const resolution = checkpoint
@@ -61,7 +61,7 @@ export async function resolveRunSettings(
   // makes the responsible extra throw an error that says what it expects.
   if (!userFiles && !getDataTraits(run.config).isLoadable)
     await findData({ dataset: run.config.dataset }, {})
-  if (start.trained) run.notes.push(...listParentModelNotes(start.trained, run.config))
+  if (start.parentModel) run.notes.push(...listParentModelNotes(start.parentModel, run.config))
   run.notes.push(...(findMoreNotes?.(run.config) ?? []))
   if (!flags.dryRun || flags.json) for (const note of run.notes) print(note)
   return run
@@ -113,7 +113,7 @@ async function resolveResumedRun(
     config,
     origins,
     notes: [...(partitionedData?.notes ?? []), ...notes],
-    user: partitionedData?.user,
+    userData: partitionedData?.userData,
   }
 }
 

@@ -14,7 +14,7 @@ export interface InterruptedRun {
   /** Null for a file saved by the dashboard, which contains the metrics too. */
   folder: string | null
   /** Its last checkpoint. */
-  saved: OpenedCheckpoint
+  checkpoint: OpenedCheckpoint
   /** Whether the run continues beyond its original length, in a new folder. */
   isLonger?: boolean
 }
@@ -26,7 +26,7 @@ export interface RunSettings {
   /** Remarks for the user. */
   notes: string[]
   /** The user's data, if --dataset names a file or folder. */
-  user?: PartitionedUserData
+  userData?: PartitionedUserData
 }
 
 export interface PartitionedUserData {

@@ -193,10 +193,10 @@ async function prepareMissing(
 ): Promise<unknown> {
   if (name === BACKBONE_NAME) return ensureBackbone(options)
   if (name === speeches.name) return ensureDataset(name, options)
-  const format = datasetFormats[name]
-  return prepareDataset(format, {
+  const dataset = datasetFormats[name]
+  return prepareDataset(dataset, {
     ...options,
-    source: await findExistingCopy(format),
+    source: await findExistingCopy(dataset),
     keepsExisting: true,
   })
 }

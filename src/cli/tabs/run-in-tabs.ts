@@ -22,7 +22,7 @@ import { TabCluster } from './tab-cluster.ts'
  * @throws TabsError; the signal's reason if it fires before training
  */
 export async function runInTabs(
-  { config, shards, saved, progress, recorder }: RunToTrain,
+  { config, shards, savedWorkers: saved, progress, recorder }: RunToTrain,
   browserChoice: BrowserChoice,
 ): Promise<RecordedRun> {
   const { workers } = config

@@ -20,7 +20,7 @@ function swapping() {
 }
 
 it.each([false, true])(
-  'models that agree stay together after a change of roster (graph that changes: %s)',
+  'keeps equal models equal after workers join or leave (time-varying graph: %s)',
   async (isGraphChanging) => {
     const space = createPlainVectorSpace(2)
     const swap = swapping()

@@ -6,7 +6,7 @@ import { parseRunConfig } from '../settings/resolve.ts'
 import { gtDsum } from './gt-dsum.ts'
 import type { SettlingContext } from './types.ts'
 
-it('tells the mean gradient of the steps that there were, also in a round that a change of roster has cut short', async () => {
+it('reports the mean gradient of the steps taken, also in a round that ends early because a worker joins or leaves', async () => {
   const space = createPlainVectorSpace(1)
   const memory = new Memory(space)
   const compressor = createCompressor(parseRunConfig({}).compressor, {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { algorithms } from './index.ts'
 
-it('lists every method of this folder, and each is in the file that is named like its id, unless it is a preset', () => {
+it('lists every algorithm of this folder, each in the file named after its id, unless it is a preset', () => {
   const files = import.meta.glob<object>(['./*.ts', '!./*.test.ts', '!./*.fixture.ts'], {
     eager: true,
   })

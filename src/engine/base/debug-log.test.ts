@@ -42,7 +42,7 @@ it.each([
   expect(written).not.toContain('HIDDEN')
 })
 
-it('passes the channels on in the name of a thread', () => {
+it('passes the enabled channels to a thread through its name', () => {
   expect(takeDebugChannels(addDebugChannels('jobs core'))).toBe('jobs core')
   createDebug.enable('tabswarm:run tabswarm:data')
   const name = addDebugChannels('jobs core')

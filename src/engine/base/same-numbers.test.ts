@@ -92,9 +92,12 @@ const agreed: Record<string, () => unknown> = {
   'what compressors choose': messages,
 }
 
-it.each(Object.keys(agreed))('another engine has the same: %s', async (name) => {
-  const digest = async () => digestOf(await agreed[name]())
-  const here = await digest()
-  expect(await withOtherMath(1e-3, digest)).toBe(here)
-  expect(await withOtherMath(-1e-3, digest)).toBe(here)
-})
+it.each(Object.keys(agreed))(
+  'a JavaScript engine with other rounding gives the same result: %s',
+  async (name) => {
+    const digest = async () => digestOf(await agreed[name]())
+    const here = await digest()
+    expect(await withOtherMath(1e-3, digest)).toBe(here)
+    expect(await withOtherMath(-1e-3, digest)).toBe(here)
+  },
+)

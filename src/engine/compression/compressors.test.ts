@@ -41,7 +41,7 @@ describe('selection', () => {
     )
   })
 
-  it('takes what a stable sort takes from long vectors, whose candidates come from a histogram', () => {
+  it('matches a stable sort on long vectors, whose candidates come from a histogram', () => {
     fc.assert(
       fc.property(
         fc.array(fc.float({ noNaN: true }), { minLength: 1, maxLength: 200, size: 'max' }),
@@ -89,7 +89,7 @@ describe('selection', () => {
 })
 
 describe.each(configs)('$id', (config) => {
-  it('leaves the vector alone, and what it sends plus the residual is the vector, to the last bit where values are sent as they are', async () => {
+  it('does not change its input, and the message plus the residual equals the input, bitwise unless values are quantized', async () => {
     await fc.assert(
       fc.asyncProperty(vectors, fc.nat(1000), async (values, step) => {
         const v = vectorOf(values)
@@ -127,7 +127,7 @@ describe.each(configs)('$id', (config) => {
   })
 })
 
-describe('what is special', () => {
+describe('individual compressors', () => {
   const normal = Float32Array.from(
     { length: 20_000 },
     (_, i) =>
@@ -183,7 +183,7 @@ describe('what is special', () => {
     })
   })
 
-  it('the block is the same on all workers, moves with the step, and goes round', async () => {
+  it('the block is the same on all workers, moves with the step, and wraps around', async () => {
     const values = Float32Array.from({ length: 100 }, (_, i) => i)
     const at = (worker: number, step: number) =>
       createCompressor(
@@ -236,7 +236,7 @@ describe('what is special', () => {
     expect(await count({ id: 'sign' })).toBe(11)
   })
 
-  it('zeroAt forgets what a message names, and addMessage refuses another size', async () => {
+  it('zeroAt clears the positions of a message, and addMessage refuses another size', async () => {
     const v = vectorOf(Float32Array.of(1, 2, 3, 4))
     v.zeroAt({
       kind: 'sparse',

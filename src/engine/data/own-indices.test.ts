@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { prepareUserDataRun, type UserDataSource } from '../../extras/own-data/pipeline/prepare.ts'
-import { backendOf } from '../backends/contract/target.fixture.ts'
+import { getTargetBackend } from '../backends/contract/target.fixture.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import { listNoteTexts, resolveConfig } from '../settings/resolve.ts'
 import { getRunPartition } from '../settings/run-partition.ts'
@@ -220,7 +220,7 @@ it('shards may overlap, and a test split gives the personalized accuracy', {
   await simulate({
     run: 'r',
     config,
-    backend: await backendOf('simd'),
+    backend: await getTargetBackend('simd'),
     onEvent(event) {
       if ('personalizedAccuracy' in event)
         right.push(Number(event.personalizedAccuracy) * splits[event.rank].test.length)

@@ -67,7 +67,7 @@ describe('models', () => {
   )
 
   it.each(modelNames)(
-    '%s lays parameters and state out without gaps, under names of their own',
+    '%s lays out parameters and state without gaps, under unique names',
     (name) => {
       const { parameters, size, state, stateSize } = buildModel(name, shapes10.manifest)
       for (const [list, length] of [
@@ -94,7 +94,7 @@ describe('models', () => {
       expect(buildModel(name, shapes10.manifest)).toMatchObject({ stateSize: 0, state: [] })
   })
 
-  it('start the same for the same seed, as their authors start them', () => {
+  it('are initialized deterministically from the seed, as their authors initialize them', () => {
     const resnet = buildModel('resnet20-gn', shapes10.manifest)
     expect(initialParameters(resnet, 1)).toEqual(initialParameters(resnet, 1))
     expect(initialParameters(resnet, 1)).not.toEqual(initialParameters(resnet, 2))
@@ -137,7 +137,7 @@ describe('the networks of benchmarks', () => {
     },
   )
 
-  it('say when images are too small for them', () => {
+  it('report when images are too small for them', () => {
     expect(() => buildModel('cnn-niid', { imageShape: [8, 8, 1], classes: 10 })).toThrow(
       'conv2: 2 x 2 pixels are fewer than a square of 5; take larger images',
     )
@@ -161,7 +161,7 @@ describe('dropout', () => {
     expect(patterns.size).toBe(2 ** period)
   })
 
-  it('drops each value with its probability, whatever its neighbors, its image and the layer do', () => {
+  it('drops each value with its probability, independently across positions, images and layers', () => {
     const [images, size] = [20, 5_000]
     const seeds = Uint32Array.from({ length: images }, (_, i) => i)
     const [first, second] = [0, 1].map((index) =>

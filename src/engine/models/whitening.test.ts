@@ -3,7 +3,7 @@ import { randomStream } from '../base/random.ts'
 import { buildNormalizationTable } from '../data/stored-images.ts'
 import { computePatchMoments, computeWhiteningFilters } from './whitening.ts'
 
-it('finds filters that turn neighboring pixels into independent numbers of the same size, and their negatives', async () => {
+it('finds filters that decorrelate neighboring pixels with equal variance, and their negatives', async () => {
   const random = randomStream(1, 'whitening')
   // Smooth pictures: each pixel is nearly the one on its left, in all channels.
   const [count, side] = [40, 16]

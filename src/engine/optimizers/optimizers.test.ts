@@ -53,7 +53,7 @@ it('takes the steps of PyTorch’s AdamW', async () => {
       expect(found).toBeCloseTo(values[i], 6)
 })
 
-it('leaves the weight decay of Adam to the gradients, and then has the steps of PyTorch’s Adam', async () => {
+it('matches PyTorch’s Adam if the weight decay is part of the gradient', async () => {
   const worker = createWorker(adam)
   await worker.step(gradients[0])
   await worker.step(gradients[1])
@@ -79,7 +79,7 @@ it('leaves parameters alone that have no gradient, however small epsilon is', as
   expect((await worker.step(gradients[0]))[2]).toBe(start[2])
 })
 
-it('goes on with bitwise equal results after it was saved', async () => {
+it('continues from a checkpoint with bitwise equal results', async () => {
   const worker = createWorker(adamw)
   await worker.step(gradients[0])
   await worker.step(gradients[1])
@@ -102,7 +102,7 @@ describe('Muon', () => {
   const columns = 4
   const values = Float32Array.from({ length: 3 + rows * columns }, () => random.uniform() - 0.5)
 
-  it('turns all singular values of a matrix to between 0.6 and 1.3, in either direction', () => {
+  it('maps all singular values into 0.6 to 1.3, for wide and for tall matrices', () => {
     for (const [m, n] of [
       [rows, columns],
       [columns, rows],
@@ -178,7 +178,7 @@ describe('Muon with SGD', () => {
   })
   const matrices = [{ offset: 1, rows: 1, columns: 2 }]
 
-  it('turns a matrix of fixed length, and takes Nesterov’s steps for the rest', async () => {
+  it('keeps the norm of a matrix fixed, and takes Nesterov steps for the other parameters', async () => {
     const worker = createWorker(optimizer, 0, undefined, matrices)
     let [x, m] = [start, [0, 0, 0]]
     for (const g of gradients) {
@@ -196,7 +196,7 @@ describe('Muon with SGD', () => {
     expect(await restored.step(gradients[1])).toEqual(await worker.step(gradients[1]))
   })
 
-  it('lets weight decay shrink only the rest', async () => {
+  it('applies weight decay only to parameters that are not matrices', async () => {
     const decayed = gradients[0].map((value, k) => value + 0.5 * start[k])
     const found = await createWorker(optimizer, 0.5, undefined, matrices).step(decayed)
     const without = await createWorker(optimizer, 0, undefined, matrices).step(gradients[0])

@@ -173,7 +173,7 @@ function graphOf(list: { op: string; a: number; b: number }[]): Model {
 }
 
 describe('a plan', () => {
-  it('adds up what a value gets from all of its users: numbers flow as through the graph, gradients as its differences say', () => {
+  it('accumulates a value’s gradient over all its consumers, and matches finite differences', () => {
     fc.assert(
       fc.property(
         picks,
@@ -214,7 +214,7 @@ describe('a plan', () => {
     )
   }
   it.each(modelNames)(
-    'of %s is there for every purpose, fills each region before it reads it, and computes each gradient once',
+    'of %s compiles for every purpose, writes each region before reading it, and computes each gradient once',
     (name) => {
       const model = buildModel(name, { ...shapes10.manifest, classes: 100 })
       for (const purpose of ['gradient', 'evaluation', 'logits'] as const) {
@@ -260,7 +260,7 @@ describe('a plan', () => {
     },
   )
 
-  it('takes the batch for normalization in training mode, and moves the running statistics only with a gradient', () => {
+  it('normalizes with batch statistics in training mode, and updates the running statistics only when it computes a gradient', () => {
     const model = buildModel('resnet20-bn', shapes10.manifest)
     const norms = (...args: Parameters<typeof compilePlan>) =>
       new Set(

@@ -8,9 +8,9 @@ import { fuseLayers } from './fuse.ts'
 const count = ({ nodes }: Model, ...ops: Layer['op'][]) =>
   nodes.filter(({ layer }) => ops.includes(layer.op)).length
 
-describe('merging', () => {
+describe('fusion', () => {
   it.each(modelNames)(
-    '%s: every ReLU goes into its normalization if it has one, and every sum into the normalization or dense layer in front of it',
+    '%s: every ReLU is fused into its normalization, and every sum into the preceding normalization or dense layer',
     (name) => {
       const model = buildModel(name, shapes10.manifest)
       const steps = fuseLayers(model)
@@ -34,7 +34,7 @@ describe('merging', () => {
     },
   )
 
-  it('gives a normalization the name and the place of what it takes in', () => {
+  it('gives a fused normalization the name and position of the node that it absorbs', () => {
     const g = new ModelBuilder([32, 32, 3])
     const norm = g.groupNorm('norm', g.input, 1)
     const other = g.maxPool('other', g.input, 1)
@@ -47,7 +47,7 @@ describe('merging', () => {
     ])
   })
 
-  it('leaves alone a normalization or a sum that something else reads too', () => {
+  it('does not fuse a normalization or a sum that has another consumer', () => {
     const g = new ModelBuilder([32, 32, 3])
     const norm = g.groupNorm('norm', g.input, 1)
     const relu = g.relu('relu', norm)

@@ -44,7 +44,7 @@ describe('memory of a plan', () => {
     }
   })
 
-  it('nor do those of sums of anything', () => {
+  it('no two regions of a random graph of sums share a slot while both are needed', () => {
     const cases = fc.tuple(
       fc.array(fc.record({ a: fc.nat(), b: fc.nat(), size: fc.integer({ min: 1, max: 9 }) }), {
         minLength: 1,
@@ -72,7 +72,7 @@ describe('memory of a plan', () => {
     )
   })
 
-  it('uses the memory of what is no longer needed', () => {
+  it('reuses the memory of regions that are no longer needed', () => {
     const chain = Array.from(
       { length: 10 },
       (_, id): Region => ({ type: 'region', id, name: '', size: 8 - (id % 2) }),

@@ -24,7 +24,7 @@ it('pairs convolutions with the normalization behind them, also past a shortcut,
   expect(vit).toEqual({ 'conv, gelu': 4, 'conv-input-gradient, gelu-gradient': 4 })
 })
 
-it('writes a gradient that somebody else reads, too', () => {
+it('still writes a gradient that another operation reads', () => {
   const g = new ModelBuilder([32, 32, 3])
   const norms = ['a', 'b'].map((name) =>
     g.relu(

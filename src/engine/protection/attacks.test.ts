@@ -9,7 +9,7 @@ import {
   warnOfWeakenedDefense,
 } from './attacks.ts'
 
-it('blames the learning rate only where nobody attacks', () => {
+it('suggests a lower learning rate after divergence only if there are no attackers', () => {
   expect(explainDivergence(parseRunConfig({ learningRate: 3 }))).toMatch(
     /take a smaller learning rate than 3, or clip gradients$/,
   )
@@ -22,7 +22,7 @@ it('blames the learning rate only where nobody attacks', () => {
   expect(attacked).not.toContain('learning rate')
 })
 
-it('gives wrong labels to attackers only, the last of those with which the run began', () => {
+it('flips labels only for attackers, which are the last of the initial workers', () => {
   const config = parseRunConfig({ workers: 5, attack: 'wrong-labels', attackers: 2 })
   const labelsOf = (rank: number) => [
     ...applyLabelAttack(
@@ -112,7 +112,7 @@ describe('robust aggregation', () => {
     expect(refusalOf(input)).toBeNull()
   })
 
-  it('takes as many vectors for false as there are attackers, or a fixed share in settings of earlier versions', () => {
+  it('trims as many vectors as there are attackers, or a fixed share in settings of earlier versions', () => {
     const taken = (defence: 'trimmed-mean' | 'krum', version: number, attackers: number) => {
       const config = resolveStored({ version, ...average, workers: 16, attackers, defence }).config
       return [1, 2, 3, 4, 5, 7, 16].map((combined) => countAssumedByzantine(config, combined))
@@ -131,7 +131,7 @@ describe('robust aggregation', () => {
     )
   })
 
-  it('of earlier settings still begins where it does little', () => {
+  it('is still accepted in settings of earlier versions, even where it has little effect', () => {
     const old = { version: 3, workers: 4, topology: 'ring', defence: 'multi-krum' }
     expect(resolveStored(old).config.defendAgainst).toBe('fixed-share')
   })

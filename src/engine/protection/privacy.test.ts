@@ -18,7 +18,7 @@ describe('the accountant', () => {
     expect(computeEpsilon(times, noise, delta)).toBeCloseTo(epsilon, 4)
   })
 
-  test('counts how often each image was learned from', () => {
+  test('counts how often each image was used in training', () => {
     // Each worker has 2,500 images, which are 78 batches of 32.
     const config = parseRunConfig({
       privacy: { id: 'noise', noise: 2 },
@@ -51,7 +51,7 @@ const issuesOf = (input: object) => {
   }
 }
 
-test('what does not go with masks or noise is refused, and says why', () => {
+test('refuses settings that conflict with secure aggregation or noise, and says why', () => {
   const masks = { privacy: { id: 'masks' }, algorithm: { id: 'gmc' }, compressor: { id: 'block' } }
   expect(issuesOf(masks)).toEqual({})
   expect(issuesOf({ ...masks, algorithm: { id: 'fedavg' }, aggregation: 'server' })).toEqual({})

@@ -232,7 +232,7 @@ it.each([
   expect(problemsOf(text).join()).toContain(advice)
 })
 
-it('says in one line that a formula came apart', () => {
+it('reports a formula that was broken across lines as one error', () => {
   expect(problemsOf('x\nt+1\n=x\nt\n−ηg\nt')).toEqual([
     '1: this formula came apart when it was copied. Copy its LaTeX source, or type it, as in x = x - eta g',
   ])
@@ -259,7 +259,7 @@ it('refuses at once what is too long or too deep', () => {
   ])
 })
 
-describe('its operations', () => {
+describe('the operations of a compiled rule', () => {
   const programOf = (text: string) => {
     const found = compileRule(text)
     return 'rule' in found ? found.rule.program : expect.fail(JSON.stringify(found.problems))
@@ -272,7 +272,7 @@ describe('its operations', () => {
     expect(programOf('u = 0.9 u + g\nx = mix(x) - eta (u - c)\nc = mix(c - u) + u').vectors).toBe(4)
   })
 
-  it('send in one round what can travel together, and nothing twice', () => {
+  it('send independent vectors in one round, and no vector twice', () => {
     const program = programOf(
       'x = x - eta g\ny = mix(x), c = c + mix(g) - g\nx = mix(x) + y - mix(x) - eta c',
     )
@@ -358,7 +358,7 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
   }
 })
 
-it('takes no longer when everything follows from what came before, twice', async () => {
+it('compiles in linear time when each line uses the previous one twice', async () => {
   const numbers = Array.from({ length: 60 }, (_, i) => `n${i + 1} = 0.5 n${i} + 0.5 n${i}`)
   const vectors = Array.from({ length: 60 }, (_, i) =>
     i % 2 ? 'a = 0.5 a + 0.5 b' : 'b = 0.5 a + 0.5 b',
@@ -458,7 +458,9 @@ function plainly(text: string, steps: number): number[] {
   return current('x')
 }
 
-it('does what its lines say one after the other, whatever they are', { tags: 'long' }, async () => {
+it('matches the sequential evaluation of its lines, for random rules', {
+  tags: 'long',
+}, async () => {
   const random = randomStream(7, 'rules')
   const pick = <T>(all: readonly T[]): T => all[random.integer(all.length)]
   const expression = (names: readonly string[], depth = 0): string =>
@@ -493,7 +495,7 @@ it('does what its lines say one after the other, whatever they are', { tags: 'lo
   expect(tried).toBeGreaterThan(100)
 })
 
-it('changes a number where it stands', () => {
+it('replaces a constant in place in the rule’s text', () => {
   const text = 'x = x - eta g\nevery K steps: x = mix(x)\nK = 4, beta = 0.9 # two'
   expect(numbersIn(text)).toEqual([
     { name: 'K', typed: '4' },
@@ -515,7 +517,7 @@ it('keeps a number that is being typed with a comma', () => {
   expect(text).toBe('beta = 0,95, K = 4')
 })
 
-it('is told apart from others by what they do not say', () => {
+it('is named by the lines in which it differs from other rules', () => {
   const rule =
     'm = beta m + g\nx = x - eta m\nevery K steps:\n  x = mix(x)\nbeta = 0.9, K = 4 # usual'
   const other = rule.replace('mix', 'average').replace('4', '8')

@@ -82,7 +82,7 @@ describe('autotuning with injected timings', () => {
   )
 
   it.each([{ shouldStop: () => true }, { haveSameShaders: () => true }])(
-    'compiles nothing in vain: %o',
+    'skips candidates that cannot be used: %o',
     async (trials) => {
       const passes = vi.fn(async () => true)
       await tuned({ ...trials, passesSelfTest: passes })

@@ -20,7 +20,7 @@ describe('the names of classes as one text', () => {
     expect(splitNames('"cat, dog')).toEqual(['"cat', 'dog'])
   })
 
-  it('come back, whatever they are', () => {
+  it('survive a round trip, whatever they contain', () => {
     const name = fc
       .oneof(fc.string(), fc.string({ unit: fc.constantFrom('"', ',', ' ', 'a') }))
       .map((text) => text.trim())
@@ -48,7 +48,7 @@ it('a run says how many classes it may have, and how long their names may be', (
 })
 
 describe('names are sorted', () => {
-  it('as people do, the same everywhere', () => {
+  it('in natural order, independently of the locale', () => {
     const sorted = [
       '-',
       '1',
@@ -76,7 +76,7 @@ describe('names are sorted', () => {
     ])
   })
 
-  it('in one order, wherever they begin', () => {
+  it('into the same order from any initial order', () => {
     const name = fc.string({ unit: fc.constantFrom('0', '1', '2', 'a', 'B', 'b', 'é', '-', '~') })
     fc.assert(
       fc.property(fc.array(name), fc.nat(), (names, seed) => {

@@ -35,7 +35,7 @@ describe('didYouMean', () => {
     ['-', topologyNames],
     [5, topologyNames],
     [undefined, topologyNames],
-  ])('says nothing where nothing is near: %j', (given, names) => {
+  ])('suggests nothing if no name is similar: %j', (given, names) => {
     expect(didYouMean(given, names)).toBe('')
   })
 
@@ -52,7 +52,7 @@ describe('didYouMean', () => {
   })
 })
 
-it('what is allowed comes before what was meant', () => {
+it('lists the allowed names before the suggestion', () => {
   expect(describeAllowedNames('start', ['ring', 'star'])).toBe(
     'allowed: ring, star. Did you mean star?',
   )

@@ -37,7 +37,7 @@ it.each(saved)('reads %s, whole and in pieces', async (_, parts) => {
   for (let size = 1; size <= bytes.length; size++) expect(await streamed(bytes, size)).toBe(text)
 })
 
-it('recognizes UTF-16 without a mark in every script, and refuses NULs', () => {
+it('recognizes UTF-16 without a byte order mark in every script, and refuses NULs', () => {
   for (const text of [
     'Борис пишет: сад, хлеб и море.\n',
     'Ā un Ē ir latviešu burti\n',
@@ -57,12 +57,12 @@ it('reads an empty file', () => {
   expect(decodeText(new Uint8Array())).toBe('')
 })
 
-it('keeps what there is of a letter that is cut off at the end', async () => {
+it('tolerates a character that is cut off at the end', async () => {
   expect(await streamed(utf8.subarray(0, 3), 2)).toBe('Zo\ufffd')
   expect(await streamed(Buffer.from([0xc3]), 1)).toBe('\ufffd')
 })
 
-it('names the line in which another encoding shows', async () => {
+it('names the first line that has another encoding', async () => {
   await expect(streamed(Buffer.from('file;owner\r\n1.png;Zoë;', 'latin1'), 12)).rejects.toThrow(
     '(line 2: “1.png;Zo\ufffd;”)',
   )

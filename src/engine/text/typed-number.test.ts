@@ -37,7 +37,7 @@ it.each(['', ' ', '.', ',', '1..5', '1,2,3', '1 00', '1 0000', '5 apples', '0,1,
   },
 )
 
-it('takes what can mean two numbers as programs and older versions do, and says so', () => {
+it('reads an ambiguous number as programs and older versions do, and notes that', () => {
   expect(readNumber('1.000')).toEqual({
     value: 1,
     note: 'taken as 1; if you mean 1000, write 1000',
@@ -59,7 +59,7 @@ it('takes what can mean two numbers as programs and older versions do, and says 
   expect(readNumber('1.234')).toEqual({ value: 1.234, note: null })
 })
 
-it('refuses what can mean two numbers where neither is likelier', () => {
+it('refuses an ambiguous number if neither reading is likelier', () => {
   expect(readNumber('1,000')).toEqual({
     value: null,
     note: 'it can mean 1 or 1000, so write one of these',
@@ -74,7 +74,7 @@ it('refuses what can mean two numbers where neither is likelier', () => {
   })
 })
 
-it('has a word about percentages', () => {
+it('explains how to write a percentage', () => {
   expect(readNumber('50%')).toEqual({ value: null, note: 'write 0.5 for 50 %' })
   expect(readNumber('1,1 %')).toEqual({ value: null, note: 'write 0.011 for 1.1 %' })
   expect(readNumber('50%', { integer: true })).toEqual({

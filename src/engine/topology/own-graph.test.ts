@@ -180,7 +180,7 @@ it.each([
 describe('in the settings', () => {
   const own = (graph: string, more: object = {}) => ({ topology: 'own-graph', graph, ...more })
 
-  it('a graph has its short form, says the number of workers, and needs version 7', () => {
+  it('a graph is normalized, implies the number of workers, and needs version 7', () => {
     const { config, origins } = resolveConfig(own('0 1 {}\n1 2 {}\n'))
     expect(toStoredConfig(config)).toMatchObject({ version: 7, graph: '0 1;1 2', workers: 3 })
     expect(origins.workers).toBe('implied')
@@ -231,7 +231,7 @@ describe('in the settings', () => {
     })
   })
 
-  it('quasi-global momentum takes up less where it would swing', () => {
+  it('quasi-global momentum is weakened on graphs where it would oscillate', () => {
     const pulls = [barbell, bipartite(3), directed].map((graph) =>
       choosePull(resolveConfig(own(graph, { algorithm: 'qg-dsum' })).config),
     )

@@ -179,7 +179,7 @@ describe('mixing matrices', () => {
     },
   )
 
-  it('have no links before anybody has come', () => {
+  it('have no links for zero workers', () => {
     for (const topology of topologyNames) expect(buildUnionGraph(topology, 0), topology).toEqual([])
   })
 

@@ -31,7 +31,7 @@ const averageOf = async (models: number[], weights: (number | undefined)[]) => {
   return arrays.map(([{ values }]) => [...values])
 }
 
-it('weighs models by the images of their workers, also when those with the other images have left', async () => {
+it('weights models by their workers’ example counts, also after other workers have left', async () => {
   expect(await averageOf([1, 4], [undefined, undefined])).toEqual([
     [2.5, 5],
     [2.5, 5],

@@ -125,7 +125,7 @@ const labelsOf = (logits: Float32Array) =>
     return own.indexOf(Math.max(...own))
   })
 
-it('decides by an image and its mirror image together, which for symmetrical images changes nothing', async () => {
+it('averages the logits of an image and its mirror image, which changes nothing for symmetrical images', async () => {
   const backend = await openBackend({
     name: 'simd',
     reason: 'a test',
@@ -248,7 +248,7 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
     expect(results.some(({ scores }) => scores.accuracy !== scores.averagedAccuracy)).toBe(true)
   })
 
-  it('distances say how far each model is from the mean, and from the start', async () => {
+  it('reports each model’s distance from the mean and from the initial model', async () => {
     const { results } = await evaluated(name, [1, 1, 2])
     const scores = results.map(({ scores }) => scores)
     const squares = scores.map(({ distanceToMean }) => Number(distanceToMean) ** 2)
@@ -300,7 +300,7 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
     expect(same.results[0].scores.averagedAccuracy, 'it is not sent').not.toBeNull()
   })
 
-  it('the strip has what the logits of each model say', async () => {
+  it('the strip of sample images shows the predictions of each model', async () => {
     const { test, strip, workers, results } = await evaluated(name, [1, 2])
     const [{ runner }] = workers
     const bytes = Uint8Array.from(
@@ -350,7 +350,7 @@ describe('drift', () => {
     expect(aside.measure(Float32Array.of(3, 5), Float32Array.of(3, 1), 2)).toBe(1)
   })
 
-  it('is not known without an update, and when a worker has gone', () => {
+  it('is null without an update, and after a worker has left', () => {
     const drift = new Drift()
     from(drift)
     expect(drift.measure(Float32Array.of(1, 0), zero, 2)).toBeNull()
@@ -366,7 +366,7 @@ describe('text', () => {
     .subarray(0, 4 * PASSAGE_BYTES)
   const test = { images, labels: Uint8Array.from([0, 1, 1, 0]) }
 
-  it('is tested byte by byte, alone and together, with the accuracy of each author', async () => {
+  it('is evaluated per byte, for local and averaged models, with the accuracy of each author', async () => {
     const backend = await openBackend({
       name: 'simd',
       reason: 'a test',

@@ -11,7 +11,7 @@ const counts = (positions: number[]) => {
 }
 
 describe('the choice of images to show', () => {
-  it('takes of each class as many as of any other, or one more', () => {
+  it('takes equally many images of each class, up to one', () => {
     const classes = new Set(labels).size
     for (const count of [classes, classes + 2, 3 * classes - 1]) {
       const own = counts(sampleBalanced(labels, count, 5))
@@ -31,7 +31,7 @@ describe('the choice of images to show', () => {
     expect(new Set(sampleUniformly(labels, 24, 5, 0)).size).toBe(24)
   })
 
-  it('is of all images when there are fewer', () => {
+  it('takes all images if there are too few', () => {
     const few = Uint8Array.of(3, 1, 2)
     expect(sampleBalanced(few, 12, 1)).toEqual([1, 2, 0])
     expect(sampleUniformly(few, 24, 1, 0)).toEqual([1, 2, 0])

@@ -36,7 +36,7 @@ describe('computeLearningRate', () => {
     ])
   })
 
-  it('falls in a line, with every step', () => {
+  it('decays linearly with every step', () => {
     expect([0, 1, 400, 799].map((step) => at({ schedule: 'linear' }, step))).toEqual(
       [0.1, 0.099875, 0.05, 0.000125].map((rate) => expect.closeTo(rate, 12)),
     )

@@ -184,7 +184,7 @@ describe('the table of the workers’ evaluations', () => {
 
 it('shows the angles and distances that follow from sketches instead of their raw values', () => {
   const table = buildEventTable([sketchEvent(0, 4), sketchEvent(1, 4)])
-  expect(table.slice(0, 2).map((row) => row.slice(-4, -1))).toEqual([
+  expect(table.slice(0, 2).map((row) => row.slice(-5, -2))).toEqual([
     ['gradientAngle', 'directionAngle', 'sketchedDistance'],
     [90, 0, Math.SQRT1_2],
   ])

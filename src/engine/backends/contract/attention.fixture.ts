@@ -1,7 +1,7 @@
 import { describe, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import type { AttentionMask } from '../../models/types.ts'
-import { expectCloseOn, slopes } from './float64.fixture.ts'
+import { computeNumericalGradient, expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
 
@@ -44,7 +44,7 @@ function attend(
   return y
 }
 /** Compares the kernels of attention with float64, for both usual and unusual sizes. */
-export function attentionContract(target: Target): void {
+export function describeAttentionContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   describe('attention and its gradients', () => {
     it.each([
@@ -96,19 +96,19 @@ export function attentionContract(target: Target): void {
         expectClose(outcome.of(y), attend(xs, factors, example), 'y')
         expectClose(
           outcome.of(dx),
-          slopes((at) => attend(at, factors, example), xs, dys),
+          computeNumericalGradient((at) => attend(at, factors, example), xs, dys),
           'dx',
         )
         if (temperature)
           expectClose(
             outcome.gradient(temperature),
-            slopes((at) => attend(xs, at, example), factors, dys),
+            computeNumericalGradient((at) => attend(xs, at, example), factors, dys),
             'temperature gradient',
           )
       },
     )
 
-    it('keeps to numbers where scores are in the hundreds', async () => {
+    it('stays finite when the attention scores are in the hundreds', async () => {
       const shape = { batch: 1, tokens: 3, width: 1, heads: 1 }
       const trial = new Trial(target)
       // These are rows of q, k and v. The first token attends to the second, the others attend to

@@ -8,7 +8,7 @@ import { isWgsl } from '../choose.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
-import { eachTap, type WindowCase, withOutputs } from './window.fixture.ts'
+import { forEachTap, type WindowCase, withOutputs } from './window.fixture.ts'
 
 interface Case extends WindowCase, Pick<ConvShape, 'outChannels' | 'groups'> {
   /** floats in front of the weights */
@@ -21,7 +21,7 @@ interface Case extends WindowCase, Pick<ConvShape, 'outChannels' | 'groups'> {
 
 const random = randomStream(1, 'conv')
 /** Compares the kernels of convolutions with float64, for both usual and unusual sizes. */
-export function convContract(target: Target): void {
+export function describeConvContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   /** Compares a convolution and both of its gradients with plain loops. */
   async function check({ gap, bias, addend, variant, ...given }: Case): Promise<void> {
@@ -67,7 +67,7 @@ export function convContract(target: Target): void {
     )
     const dxs = Float64Array.from(xs, (_, i) => (addend ? before[i] : 0))
     const dws = new Float64Array(ws.length)
-    eachTap(shape, (pixel, tap, output) => {
+    forEachTap(shape, (pixel, tap, output) => {
       for (let ci = 0; ci < inputs; ci++)
         for (let co = 0; co < outChannels; co++) {
           const x = pixel * channels + Math.floor(co / outputs) * inputs + ci
@@ -321,7 +321,7 @@ export function convContract(target: Target): void {
         variant: fc.nat(100),
       })
       .filter(({ height, width, kernel, pad }) => Math.min(height, width) + 2 * pad >= kernel)
-    it('in random shapes and variants', { tags: 'long' }, () =>
+    it('matches the reference for random shapes and variants', { tags: 'long' }, () =>
       fc.assert(fc.asyncProperty(cases, check), { seed: 1, numRuns: 8, endOnFailure: true }),
     )
   })

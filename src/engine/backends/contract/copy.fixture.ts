@@ -15,7 +15,7 @@ const placeOf = (index: number[], shape: number[]) =>
     : -1
 
 /** Compares strided copies, and the copies back that are their gradients, with what indices say. */
-export function copyContract(target: Target): void {
+export function describeCopyContract(target: Target): void {
   /** @param source returns the index in x of an index in y */
   async function check(
     box: Box,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import { expectCloseOn, slopes } from './float64.fixture.ts'
+import { computeNumericalGradient, expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
 
@@ -35,7 +35,7 @@ function smoothed(logits: Values, labels: number[], share: number): number[] {
 }
 
 /** Compares the kernel of cross-entropy with float64, for both usual and unusual sizes. */
-export function crossEntropyContract(target: Target): void {
+export function describeCrossEntropyContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   async function run(values: Float32Array, labels: number[], smoothing = 0) {
     const batch = labels.length
@@ -74,7 +74,7 @@ export function crossEntropyContract(target: Target): void {
       [3, 7, 0.2],
       [70, 2, 0],
     ])(
-      'loss of each of %i images in %i classes, its prediction and how sure it is, and the gradient of the mean with labels smoothed by %f',
+      'computes the loss, prediction and confidence for %i images in %i classes, and the gradient with label smoothing %f',
       async (batch, classes, smoothing) => {
         const logits = noise(random, batch * classes).map((value) => 4 * value)
         const labels = Array.from({ length: batch }, () => random.integer(classes))
@@ -82,7 +82,7 @@ export function crossEntropyContract(target: Target): void {
         expectClose(losses, crossEntropy(logits, labels), 'losses')
         expectClose(
           dLogits,
-          slopes(
+          computeNumericalGradient(
             (at) => smoothed(at, labels, smoothing),
             logits,
             new Float64Array(batch).fill(1 / batch),
@@ -104,7 +104,7 @@ export function crossEntropyContract(target: Target): void {
       },
     )
 
-    it('predicts the first of equal largest logits, and keeps to numbers where logits are large', async () => {
+    it('predicts the first of tied logits, and stays finite for large logits', async () => {
       const { losses, predictions, probabilities, dLogits } = await run(
         Float32Array.of(1, 1, 0, 1, 1, 0, 1000, 0, -1000),
         [0, 1, 1],

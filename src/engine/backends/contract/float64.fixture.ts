@@ -48,7 +48,11 @@ export const expectCloseOn =
  * Returns the gradient of weights . f(at) by central differences in float64. Backpropagating the
  * weights through f must give the same.
  */
-export function slopes(f: (at: Float64Array) => Values, at: Values, weights: Values): Float64Array {
+export function computeNumericalGradient(
+  f: (at: Float64Array) => Values,
+  at: Values,
+  weights: Values,
+): Float64Array {
   const moved = Float64Array.from(at)
   const sum = () => {
     const values = f(moved)

@@ -10,8 +10,8 @@ import { dropoutFactors } from '../../models/dropout.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import type { Layer, Model, Parameter, SlidingWindow } from '../../models/types.ts'
 import type { Backend } from '../types.ts'
-import { expectClose, slopes } from './float64.fixture.ts'
-import { backendOf, type Target } from './target.fixture.ts'
+import { computeNumericalGradient, expectClose } from './float64.fixture.ts'
+import { getTargetBackend, type Target } from './target.fixture.ts'
 import { noise } from './trial.fixture.ts'
 
 const CLASSES = 5
@@ -156,14 +156,14 @@ function groupNorm(
  * Compares the gradient of a small network with finite differences of the same network in float64,
  * for each parameter.
  */
-export function gradientContract({ name: target }: Target): void {
+export function describeGradientContract({ name: target }: Target): void {
   let backend: Backend
   beforeAll(async () => {
-    backend = await backendOf(target)
+    backend = await getTargetBackend(target)
   })
 
   describe('the gradient of a residual network', () => {
-    it('is what finite differences in float64 say', async () => {
+    it('matches finite differences in float64', async () => {
       const model = residualNetwork()
       const parameters = initialParameters(model, 1)
       const [image, label] = [noise(randomStream(1, 'image'), 32 * 32 * 3), 3]
@@ -171,7 +171,11 @@ export function gradientContract({ name: target }: Target): void {
       const [x, g] = [runner.space.zeros(), runner.space.zeros()]
       x.write(parameters)
       await runner.gradient(x, { images: image, labels: Uint8Array.of(label), seeds }, g)
-      const expected = slopes((at) => [lossOf(model, at, image, label)], parameters, [1])
+      const expected = computeNumericalGradient(
+        (at) => [lossOf(model, at, image, label)],
+        parameters,
+        [1],
+      )
       expectClose(await g.read(), expected, 'gradient', { tolerance: TOLERANCE })
       expectClose(
         Float32Array.of(await runner.loss()),

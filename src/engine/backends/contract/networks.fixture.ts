@@ -16,7 +16,7 @@ import { openBackend } from '../index.ts'
 import { sliceBatch } from '../parts.ts'
 import type { Backend } from '../types.ts'
 import { expectClose } from './float64.fixture.ts'
-import { backendOf, type Target } from './target.fixture.ts'
+import { getTargetBackend, type Target } from './target.fixture.ts'
 import { noise } from './trial.fixture.ts'
 
 const CLASSES = 5
@@ -26,11 +26,11 @@ const uniform: Init = { kind: 'uniform', bound: 1 }
 const random = randomStream(1, 'layers')
 
 /** Compares small networks with tfjs. @param networks as in `contract` */
-export function networksContract({ name: target }: Target, networks: 'all' | 'few'): void {
+export function describeNetworksContract({ name: target }: Target, networks: 'all' | 'few'): void {
   let own: Backend
   let reference: Backend
   beforeAll(async () => {
-    own = await backendOf(target)
+    own = await getTargetBackend(target)
     reference = await openBackend(await chooseBackend('cpu'))
   })
 
@@ -148,8 +148,8 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
 
   const settings = { seed: 3, numRuns: 2, endOnFailure: true }
 
-  describe('small networks compute what they do on tfjs', () => {
-    it('any layers that people may describe', () => {
+  describe('small networks match TensorFlow.js', () => {
+    it('any layer list that a user can write', () => {
       const out = fc.integer({ min: 1, max: 9 })
       const layer = fc.oneof(
         fc.record({
@@ -334,7 +334,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
       )
     })
 
-    it('pooling of squares that leave a rest, and a flattened image', () =>
+    it('pooling windows that do not divide the image, and a flattened image', () =>
       compare(2, (g) => {
         const x = g.maxPool(
           'pool1',
@@ -344,7 +344,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         return g.flatten('flatten', g.maxPool('pool2', g.groupNorm('norm', x, 1), 3))
       }))
 
-    it('what cannot be merged: ReLUs without normalization, a normalization with two users, sums of one value', () =>
+    it('operations that cannot be fused: ReLUs without normalization, a normalization with two consumers, a value added to itself', () =>
       compare(2, (g) => {
         const x = g.relu(
           'relu1',
@@ -404,7 +404,5 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
       ))
   })
 
-  it.each(modelsWithEveryLayer)('$name computes what it does on tfjs', (model) =>
-    compareModel(5, model),
-  )
+  it.each(modelsWithEveryLayer)('$name matches TensorFlow.js', (model) => compareModel(5, model))
 }

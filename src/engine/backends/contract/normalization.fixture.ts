@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import type { Norm } from '../../plan/operations.ts'
-import { expectCloseOn, slopes } from './float64.fixture.ts'
+import { computeNumericalGradient, expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
 
@@ -67,7 +67,7 @@ function normalize(
 }
 
 /** Compares the kernels of normalization with float64, for both usual and unusual sizes. */
-export function normalizationContract(target: Target): void {
+export function describeNormalizationContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   /** Checks group normalization, or batch normalization in training, with their gradients. */
   async function check(
@@ -129,19 +129,19 @@ export function normalizationContract(target: Target): void {
     expectClose(outcome.of(y), forward(xs, ss, bs, rs), 'y')
     expectClose(
       outcome.of(dx),
-      slopes((at) => forward(at, ss, bs, rs), xs, dys),
+      computeNumericalGradient((at) => forward(at, ss, bs, rs), xs, dys),
       'dx',
       { terms: 1 },
     )
     expectClose(
       outcome.gradient(scale),
-      slopes((at) => forward(xs, at, bs, rs), ss, dys),
+      computeNumericalGradient((at) => forward(xs, at, bs, rs), ss, dys),
       'scale gradient',
       { terms: 1 },
     )
     expectClose(
       outcome.gradient(bias),
-      slopes((at) => forward(xs, ss, at, rs), bs, dys),
+      computeNumericalGradient((at) => forward(xs, ss, at, rs), bs, dys),
       'bias gradient',
       { terms: 1 },
     )
@@ -149,7 +149,7 @@ export function normalizationContract(target: Target): void {
     if (relu && residual)
       expectClose(
         outcome.of(dz),
-        slopes((at) => forward(xs, ss, bs, at), rs, dys),
+        computeNumericalGradient((at) => forward(xs, ss, bs, at), rs, dys),
         'dz',
       )
     if (over === 'batch') {
@@ -210,7 +210,7 @@ export function normalizationContract(target: Target): void {
         settings,
       ))
 
-    it('batch normalization by running statistics, which stay, and its gradients when they are frozen', async () => {
+    it('frozen batch normalization uses its running statistics without changing them, and has the right gradients', async () => {
       for (const channels of [3, 8]) {
         const [xs, ss, bs] = [
           noise(random, 20 * channels),
@@ -254,9 +254,17 @@ export function normalizationContract(target: Target): void {
           })
         expectClose(outcome.of(y), forward(xs, ss, bs), 'y')
         const gradients = [
-          ['dx', outcome.of(dx), slopes((at) => forward(at, ss, bs), xs, dys)],
-          ['scale gradient', outcome.gradient(scale), slopes((at) => forward(xs, at, bs), ss, dys)],
-          ['bias gradient', outcome.gradient(bias), slopes((at) => forward(xs, ss, at), bs, dys)],
+          ['dx', outcome.of(dx), computeNumericalGradient((at) => forward(at, ss, bs), xs, dys)],
+          [
+            'scale gradient',
+            outcome.gradient(scale),
+            computeNumericalGradient((at) => forward(xs, at, bs), ss, dys),
+          ],
+          [
+            'bias gradient',
+            outcome.gradient(bias),
+            computeNumericalGradient((at) => forward(xs, ss, at), bs, dys),
+          ],
         ] as const
         for (const [name, found, expected] of gradients)
           expectClose(found, expected, name, { terms: 1 })
@@ -341,7 +349,7 @@ export function normalizationContract(target: Target): void {
           expectClose(outcome.of(y), forward(xs, ss, bs), 'y')
           expectClose(
             outcome.of(dx),
-            slopes((at) => forward(at, ss, bs), xs, dys).map(
+            computeNumericalGradient((at) => forward(at, ss, bs), xs, dys).map(
               (slope, i) => slope + (addend ? before[i] : 0),
             ),
             'dx',
@@ -349,13 +357,13 @@ export function normalizationContract(target: Target): void {
           )
           expectClose(
             outcome.gradient(scale),
-            slopes((at) => forward(xs, at, bs), ss, dys),
+            computeNumericalGradient((at) => forward(xs, at, bs), ss, dys),
             'scale gradient',
             { terms: 1 },
           )
           expectClose(
             outcome.gradient(bias),
-            slopes((at) => forward(xs, ss, at), bs, dys),
+            computeNumericalGradient((at) => forward(xs, ss, at), bs, dys),
             'bias gradient',
             { terms: 1 },
           )

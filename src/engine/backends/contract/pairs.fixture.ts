@@ -14,7 +14,7 @@ const random = randomStream(1, 'pairs')
  * Compares pairs of operations that a device computes at once with the same operations one by one,
  * which the other contracts compare with float64.
  */
-export function pairsContract(target: Target): void {
+export function describePairsContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   /**
    * Returns what the operations give one by one. @param operations two pairs, forward and backward
@@ -46,7 +46,7 @@ export function pairsContract(target: Target): void {
     return expected
   }
 
-  describe('pairs of operations compute what they do one by one', () => {
+  describe('fused pairs of operations match the separate operations', () => {
     const convOf = (
       side: number,
       channels: number,

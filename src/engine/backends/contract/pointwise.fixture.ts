@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import type { ActivationName } from '../../models/activations.ts'
-import { expectCloseOn, slopes } from './float64.fixture.ts'
+import { computeNumericalGradient, expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
 
@@ -45,9 +45,9 @@ const definitions: Record<
 }
 
 /** Compares the kernels of pointwise operations with float64, for both usual and unusual sizes. */
-export function pointwiseContract(target: Target): void {
+export function describePointwiseContract(target: Target): void {
   const expectClose = expectCloseOn(target)
-  describe('operations on each element', () => {
+  describe('elementwise operations', () => {
     it.each([1, 12, 13])('ReLU, its gradient and sums of %i floats', async (size) => {
       const [as, bs] = [noise(random, size), noise(random, size)]
       // At zero, the gradient is zero.
@@ -114,7 +114,9 @@ export function pointwiseContract(target: Target): void {
           ])
           const dxs = Array.from(
             xs,
-            (at, i) => dys[i] * (kinks?.[at] ?? slopes(([moved]) => [value(moved)], [at], [1])[0]),
+            (at, i) =>
+              dys[i] *
+              (kinks?.[at] ?? computeNumericalGradient(([moved]) => [value(moved)], [at], [1])[0]),
           )
           expectClose(outcome.of(y), Array.from(xs, value), 'y')
           expectClose(outcome.of(dx), dxs, 'dx', { terms: 1 })
@@ -150,7 +152,7 @@ export function pointwiseContract(target: Target): void {
         expectClose(outcome.of(y), combined(bs), 'y')
         expectClose(
           'id' in db ? outcome.of(db) : outcome.gradient(db),
-          slopes(combined, bs, dys),
+          computeNumericalGradient(combined, bs, dys),
           'db',
         )
       },
@@ -171,7 +173,9 @@ export function pointwiseContract(target: Target): void {
         { op: 'gelu-gradient', x, dy, dx },
       ])
       expectClose(outcome.of(y), gelu(xs), 'y', { tolerance: 1e-6 })
-      expectClose(outcome.of(dx), slopes(gelu, xs, dys), 'dx', { tolerance: 1e-6 })
+      expectClose(outcome.of(dx), computeNumericalGradient(gelu, xs, dys), 'dx', {
+        tolerance: 1e-6,
+      })
     })
   })
 }

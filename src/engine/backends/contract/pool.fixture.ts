@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import { sum } from '../../base/sums.ts'
 import { countTaps, type WindowShape } from '../../plan/operations.ts'
-import { expectCloseOn, slopes } from './float64.fixture.ts'
+import { computeNumericalGradient, expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
-import { eachTap, type WindowCase, withOutputs } from './window.fixture.ts'
+import { forEachTap, type WindowCase, withOutputs } from './window.fixture.ts'
 
 type Values = ArrayLike<number>
 
@@ -18,7 +18,7 @@ function windowsOf(shape: WindowShape): number[][] {
     { length: batch * outHeight * outWidth * channels },
     (): number[] => [],
   )
-  eachTap(shape, (pixel, _, output) => {
+  forEachTap(shape, (pixel, _, output) => {
     for (let c = 0; c < channels; c++) windows[output * channels + c].push(pixel * channels + c)
   })
   return windows
@@ -52,7 +52,7 @@ function meanPool(x: Values, positions: number, channels: number): Float64Array 
   return y
 }
 /** Compares the kernels of pooling with float64, for both usual and unusual sizes. */
-export function poolContract(target: Target): void {
+export function describePoolContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   describe('pooling', () => {
     it.each(cases)(
@@ -93,7 +93,11 @@ export function poolContract(target: Target): void {
               sum(places.map((at) => of[at])) / (countsPadding ? countTaps(shape) : places.length),
           )
         expectClose(outcome.of(mean), means(xs), 'mean')
-        expectClose(outcome.of(dMean), slopes(means, xs, dys), 'gradient of the mean')
+        expectClose(
+          outcome.of(dMean),
+          computeNumericalGradient(means, xs, dys),
+          'gradient of the mean',
+        )
       },
     )
 
@@ -121,7 +125,7 @@ export function poolContract(target: Target): void {
       expectClose(outcome.of(y), meanPool(xs, positions, channels), 'y')
       expectClose(
         outcome.of(dx),
-        slopes((at) => meanPool(at, positions, channels), xs, dys),
+        computeNumericalGradient((at) => meanPool(at, positions, channels), xs, dys),
         'dx',
       )
     })

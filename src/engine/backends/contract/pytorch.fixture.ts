@@ -4,7 +4,7 @@ import { buildModel } from '../../models/index.ts'
 import type { Model } from '../../models/types.ts'
 import type { Backend, BackendName } from '../types.ts'
 import references from './pytorch-reference.fixture.json'
-import { backendOf } from './target.fixture.ts'
+import { getTargetBackend } from './target.fixture.ts'
 
 /** largest error relative to the gradient of a tensor */
 const TOLERANCE = 1e-4
@@ -52,16 +52,16 @@ function batchOf(
 }
 
 /** Compares losses and gradients of models with those of PyTorch. */
-export function pytorchContract(
+export function describePytorchContract(
   name: BackendName,
   models: readonly (keyof typeof references)[],
 ): void {
   let backend: Backend
   beforeAll(async () => {
-    backend = await backendOf(name)
+    backend = await getTargetBackend(name)
   })
 
-  describe('beside PyTorch', () => {
+  describe('compared with PyTorch', () => {
     it.each(models)(
       '%s has the loss and gradients of PyTorch, and evaluates every position',
       async (name) => {

@@ -19,7 +19,7 @@ const backends = new Map<BackendName, Promise<Backend>>()
 /**
  * Opens a backend once for all contracts, because a GPU would compile its kernels again for each.
  */
-export function backendOf(name: BackendName): Promise<Backend> {
+export function getTargetBackend(name: BackendName): Promise<Backend> {
   const backend = backends.get(name) ?? chooseBackend(name).then(openBackend)
   backends.set(name, backend)
   return backend

@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import type { SquaresShape } from '../../plan/operations.ts'
-import { expectCloseOn, slopes } from './float64.fixture.ts'
+import { computeNumericalGradient, expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
 
@@ -58,7 +58,7 @@ function patchesOf(
   return y
 }
 /** Compares the kernels of tokens with float64, for both usual and unusual sizes. */
-export function tokensContract(target: Target): void {
+export function describeTokensContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   describe('tokens', () => {
     it.each([
@@ -90,17 +90,17 @@ export function tokensContract(target: Target): void {
         expectClose(outcome.of(y), withTokens(xs, cs, ps), 'y')
         expectClose(
           outcome.of(dx),
-          slopes((at) => withTokens(at, cs, ps), xs, dys),
+          computeNumericalGradient((at) => withTokens(at, cs, ps), xs, dys),
           'dx',
         )
         expectClose(
           outcome.gradient(classToken),
-          slopes((at) => withTokens(xs, at, ps), cs, dys),
+          computeNumericalGradient((at) => withTokens(xs, at, ps), cs, dys),
           'class token gradient',
         )
         expectClose(
           outcome.gradient(position),
-          slopes((at) => withTokens(xs, cs, at), ps, dys),
+          computeNumericalGradient((at) => withTokens(xs, cs, at), ps, dys),
           'position gradient',
         )
       },
@@ -137,12 +137,12 @@ export function tokensContract(target: Target): void {
         expectClose(outcome.of(y), embed(ts, ps), 'y')
         expectClose(
           outcome.gradient(token),
-          slopes((at) => embed(at, ps), ts, dys),
+          computeNumericalGradient((at) => embed(at, ps), ts, dys),
           'token gradient',
         )
         expectClose(
           outcome.gradient(position),
-          slopes((at) => embed(ts, at), ps, dys),
+          computeNumericalGradient((at) => embed(ts, at), ps, dys),
           'position gradient',
         )
       },

@@ -4,7 +4,7 @@ import type { RandomSource } from '../../base/random.ts'
 import type { Parameter, StateSlot } from '../../models/types.ts'
 import type { NetworkPlan } from '../../plan/compile.ts'
 import type { Operation, Region } from '../../plan/operations.ts'
-import { halfBits, halfOf } from './half.fixture.ts'
+import { fromFloat16Bits, toFloat16Bits } from './half.fixture.ts'
 import type { Contents, Target } from './target.fixture.ts'
 
 /**
@@ -46,7 +46,7 @@ export class Trial {
    */
   input(values: Float32Array): Region {
     if (this.target.name === 'wgsl-f16')
-      values.forEach((value, i) => (values[i] = halfOf(halfBits(value))))
+      values.forEach((value, i) => (values[i] = fromFloat16Bits(toFloat16Bits(value))))
     const region = {
       type: 'region' as const,
       id: this.regions.length,

@@ -8,7 +8,7 @@ import type { Vector, VectorSpace } from '../../base/vector.ts'
 import { createPlainVectorSpace } from '../plain/vector.ts'
 import type { Backend } from '../types.ts'
 import { expectClose } from './float64.fixture.ts'
-import { backendOf, type Target } from './target.fixture.ts'
+import { getTargetBackend, type Target } from './target.fixture.ts'
 import { noise } from './trial.fixture.ts'
 
 /** An operation on v that can use another vector w. */
@@ -135,10 +135,10 @@ export async function adapt(
 }
 
 /** Compares vectors with plain ones. */
-export function vectorContract({ name: target }: Target): void {
+export function describeVectorContract({ name: target }: Target): void {
   let backend: Backend
   beforeAll(async () => {
-    backend = await backendOf(target)
+    backend = await getTargetBackend(target)
   })
 
   async function expectAsPlain(size: number, operations: VectorOperation[]): Promise<void> {
@@ -150,7 +150,7 @@ export function vectorContract({ name: target }: Target): void {
   }
 
   describe('vectors', () => {
-    it('do what plain vectors do, in sizes that divide by 4 and that do not', () => {
+    it('match plain vectors, whether or not their size is a multiple of 4', () => {
       const cases = fc
         .constantFrom(1, 2, 3, 4, 7, 64, 65, 130)
         .chain((size) =>
@@ -191,7 +191,7 @@ export function vectorContract({ name: target }: Target): void {
       },
     )
 
-    it('hand out samples and what reaches a threshold as plain vectors do', () => {
+    it('return the same samples and entries above a threshold as plain vectors', () => {
       const cases = fc.record({
         // There are only a few different values, so that some are equal and some are zero.
         values: fc.array(fc.constantFrom(0, -0, 1, -1, 0.5, -2, 3), {
@@ -230,7 +230,7 @@ export function vectorContract({ name: target }: Target): void {
       )
     })
 
-    it('take more before one read than a submission uploads', async () => {
+    it('accept more uploads before a read than fit into one submission', async () => {
       const size = 700_001
       const random = randomStream(1, 'uploads')
       const values = noise(random, size)
@@ -252,7 +252,7 @@ export function vectorContract({ name: target }: Target): void {
       ])
     })
 
-    it('take tens of thousands of operations before one read', async () => {
+    it('accept tens of thousands of operations before a read', async () => {
       const space = backend.vectors(3)
       const [v, w] = [space.zeros(), space.zeros()]
       w.write(Float32Array.of(1, 2, 3))
@@ -274,7 +274,7 @@ export function vectorContract({ name: target }: Target): void {
       expect([values[0], values[1], values[size - 2], values[size - 1]]).toEqual([3, 0, 0, 6])
     })
 
-    it('are read as they are when asked, whatever is recorded afterwards', async () => {
+    it('return their value at the time of the read, whatever operations follow', async () => {
       const space = backend.vectors(2)
       const [v, w] = [space.zeros(), space.zeros()]
       v.write(Float32Array.of(1, 2))
@@ -289,7 +289,7 @@ export function vectorContract({ name: target }: Target): void {
       ])
     })
 
-    it('give copies, keep none of the arrays they are given, and refuse other sizes', async () => {
+    it('copy the arrays that they are given and that they return, and refuse other sizes', async () => {
       const v = backend.vectors(2).zeros()
       const given = Float32Array.of(1, 2)
       v.write(given)

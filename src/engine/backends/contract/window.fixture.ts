@@ -13,7 +13,7 @@ export function withOutputs<T extends WindowCase>({ more = 0, ...given }: T) {
  * Calls back for each tap of each window that is inside the image, with the numbers of the pixel
  * that it reads and of the output.
  */
-export function eachTap(
+export function forEachTap(
   shape: WindowShape,
   visit: (pixel: number, tap: number, output: number) => void,
 ): void {

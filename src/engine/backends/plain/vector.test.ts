@@ -64,7 +64,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 )
 
 describe('plain vectors', () => {
-  it('do what tfjs vectors do, to the bit', () =>
+  it('match TensorFlow.js vectors bitwise', () =>
     fc.assert(
       fc.asyncProperty(
         values,
@@ -100,7 +100,7 @@ describe('plain vectors', () => {
       { numRuns: 60 },
     ))
 
-  it('give copies, keep none of the arrays they are given, and refuse other sizes', async () => {
+  it('copy the arrays that they are given and that they return, and refuse other sizes', async () => {
     const v = createPlainVectorSpace(2).zeros()
     const given = Float32Array.of(1, 2)
     v.write(given)

@@ -5,7 +5,7 @@ import { randomStream } from '../../base/random.ts'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'
-import { backendOf } from '../contract/target.fixture.ts'
+import { getTargetBackend } from '../contract/target.fixture.ts'
 import { createTrialBatch } from '../trial-data.ts'
 import { type Heap, type Kernels, openHeap } from './heap.ts'
 import { createSimdVectorSpace } from './vector.ts'
@@ -125,7 +125,7 @@ it.each(['vit', 'vit-sl'] as const)(
   async (network) => {
     const model = buildModel(network, shapes10.manifest)
     const gradientOn = async (name: 'simd' | 'int16') => {
-      const runner = (await backendOf(name)).runner(model)
+      const runner = (await getTargetBackend(name)).runner(model)
       const [x, g] = [runner.space.zeros(), runner.space.zeros()]
       x.write(initialParameters(model, 1))
       await runner.gradient(x, createTrialBatch(model, 3), g)

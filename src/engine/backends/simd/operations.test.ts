@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { describe } from 'vitest'
-import { operationsContract } from '../contract/index.fixture.ts'
-import { targetOf } from './target.fixture.ts'
+import { describeOperationsContract } from '../contract/index.fixture.ts'
+import { createSimdTarget } from './target.fixture.ts'
 
-describe('simd', () => operationsContract(targetOf('simd')))
+describe('simd', () => describeOperationsContract(createSimdTarget('simd')))

@@ -8,19 +8,19 @@ import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, type ModelName } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
-import { contract, operationsContract } from '../contract/index.fixture.ts'
+import { describeBackendContract, describeOperationsContract } from '../contract/index.fixture.ts'
 import { openHeapAndPlans, openSimdBackend } from './backend.ts'
 import { createHelperFunctions } from './helpers.ts'
 import { profileStep } from './profile.ts'
 import { createSimdRunner } from './runner.ts'
-import { targetOf } from './target.fixture.ts'
+import { createSimdTarget } from './target.fixture.ts'
 
-describe('simd', () => contract(targetOf('simd'), 'all'))
+describe('simd', () => describeBackendContract(createSimdTarget('simd'), 'all'))
 // Calling this enables relaxed SIMD in versions of Node that have it behind a flag.
 if (hasFusedMultiplyAdd())
   describe('fma', () => {
-    operationsContract(targetOf('fma'))
-    contract(targetOf('fma'), 'few')
+    describeOperationsContract(createSimdTarget('fma'))
+    describeBackendContract(createSimdTarget('fma'), 'few')
   })
 
 const batchOf = (count: number) => ({
@@ -28,7 +28,7 @@ const batchOf = (count: number) => ({
   labels: Uint8Array.from({ length: count }, (_, i) => i % 10),
 })
 
-it('trains resnet20-gn with batches of 16 in less than 64 MiB, all vectors and plans in, and takes no more from then on', async () => {
+it('trains resnet20-gn with batches of 16 in less than 64 MiB, including vectors and plans, and does not grow afterwards', async () => {
   const { heap, plans } = await openHeapAndPlans('simd')
   const runner = createSimdRunner(buildModel('resnet20-gn', shapes10.manifest), heap, plans)
   await runner.prepare(16)
@@ -47,7 +47,7 @@ it('trains resnet20-gn with batches of 16 in less than 64 MiB, all vectors and p
   await expect.poll(() => heap.blocks).toBe(0)
 })
 
-it('says what it wants when there is no room for it', async () => {
+it('reports the memory that it needs when an allocation fails', async () => {
   const { heap } = await openHeapAndPlans('simd')
   for (const mib of [900, 4096]) {
     const allocate = () => Array.from({ length: 5 }, () => heap.allocate((mib * 2 ** 20) / 4))
@@ -55,7 +55,7 @@ it('says what it wants when there is no room for it', async () => {
   }
 })
 
-it('times every operation of a training step, and knows what its products compute', async () => {
+it('times every operation of a training step, and counts the FLOPs of its matrix products', async () => {
   const choice = {
     name: 'simd',
     reason: 'a test',
@@ -145,7 +145,7 @@ it.each([
   },
 )
 
-it('keeps apart two workers whose layers are shared at the same time', async () => {
+it('keeps two workers separate while helper threads compute the layers of both', async () => {
   const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
   const alone = [await compute(1), await compute(2)]
   backend.shareBatches?.(ports)
@@ -153,7 +153,7 @@ it('keeps apart two workers whose layers are shared at the same time', async () 
 })
 
 it.each(['conv', 'conv-filter-gradient'])(
-  'learns as alone when a helper ends in the middle of a %s',
+  'gives the single-threaded result when a helper thread ends in the middle of a %s',
   async (op) => {
     const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
     const alone = await compute()

@@ -2,7 +2,7 @@ import type { Contents, Target } from '../contract/target.fixture.ts'
 import { openHeapAndPlans } from './backend.ts'
 import { compileForCpu } from './compiled.ts'
 
-export function targetOf(name: 'simd' | 'fma'): Target {
+export function createSimdTarget(name: 'simd' | 'fma'): Target {
   const parts = openHeapAndPlans(name)
   return {
     name,

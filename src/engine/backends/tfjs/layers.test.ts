@@ -87,7 +87,7 @@ describe('layers with their own gradient equal the plain composition', () => {
 })
 
 describe('GELU', () => {
-  it('is the exact one, and so is its slope', () => {
+  it('matches the exact GELU and its derivative', () => {
     const x = tf.tensor1d([-6, -2, -0.5, 0, 0.5, 1, 4])
     // These are x Phi(x) and Phi(x) + x phi(x), from tables of the normal distribution.
     const values = [
@@ -193,7 +193,7 @@ describe('a model with batch normalization', () => {
     labels: Uint8Array.of(3, 8),
   }
 
-  it('moves its running statistics in training only, and evaluates with them', async () => {
+  it('updates its running statistics only in training, and evaluates with them', async () => {
     const before = wasm.allocations()
     const model = buildModel('resnet20-bn', shapes10.manifest)
     const runner = wasm.runner(model)

@@ -6,7 +6,7 @@ import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import { chooseBackend } from '../choose.ts'
-import { pytorchContract } from '../contract/pytorch.fixture.ts'
+import { describePytorchContract } from '../contract/pytorch.fixture.ts'
 import { openBackend } from '../index.ts'
 import type { Backend } from '../types.ts'
 import { groupNorm } from './group-norm.ts'
@@ -96,7 +96,7 @@ describe('group normalization', () => {
 })
 
 describe('vectors', () => {
-  it('do the algebra, and refuse vectors of another size', async () => {
+  it('compute linear combinations, and refuse vectors of another size', async () => {
     const space = wasm.vectors(3)
     const [v, w] = [space.zeros(), space.zeros()]
     v.write(Float32Array.of(1, 2, 3))
@@ -148,4 +148,4 @@ describe('a model on tfjs', () => {
 })
 
 // The small one takes tfjs ten times as long.
-pytorchContract('wasm', ['gpt-tiny', 'resnet20-evonorm'])
+describePytorchContract('wasm', ['gpt-tiny', 'resnet20-evonorm'])

@@ -6,7 +6,7 @@ import { generateKernels } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import { hardwareTiles } from './tiles.ts'
 
-it('has room for all workers if they need little, and otherwise for even parts of them', () => {
+it('batches all workers if they need little memory, and otherwise splits them into equal groups', () => {
   const networksOf = (batch: number, workers: number, maxStorageBufferBindingSize = 2 ** 27) => {
     const plan = compilePlan(buildModel('resnet20-gn', shapes10.manifest), batch, 'gradient')
     const { work, slices } = generateKernels(plan.operations, hardwareTiles)

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { operationsContract } from '../contract/index.fixture.ts'
-import { targetOf } from './target.fixture.ts'
+import { describeOperationsContract } from '../contract/index.fixture.ts'
+import { createWgslTarget } from './target.fixture.ts'
 
-describe('wgsl', () => operationsContract(targetOf('wgsl')))
+describe('wgsl', () => describeOperationsContract(createWgslTarget('wgsl')))

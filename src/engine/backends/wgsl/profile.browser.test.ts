@@ -6,7 +6,7 @@ import { buildModel } from '../../models/index.ts'
 import { chooseBackend } from '../choose.ts'
 import { profileStep } from './profile.ts'
 
-it('times every dispatch of a training step, and knows what its products compute', async () => {
+it('times every dispatch of a training step, and counts the FLOPs of its matrix products', async () => {
   const batch = {
     images: Float32Array.from({ length: 2 * 3_072 }, (_, i) => Math.sin(i)),
     labels: Uint8Array.of(1, 2),

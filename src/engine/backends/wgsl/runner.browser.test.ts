@@ -63,7 +63,7 @@ describe('training on wgsl', () => {
     vi.restoreAllMocks()
   })
 
-  it('makes no buffer after the second step, and learns', async () => {
+  it('allocates no buffer after the second step, and lowers the loss', async () => {
     const model = buildModel('cnn-tiny', shapes10.manifest)
     const runner = backend.runner(model)
     const [x, g, m] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
@@ -102,7 +102,7 @@ describe('training on wgsl', () => {
     runner.dispose()
   })
 
-  it('passes its own test with the kernels that GPUs get for ResNet20', async () => {
+  it('passes the self-test with the hardware kernels for ResNet20', async () => {
     const runner = (await openAsHardware('wgsl')).runner(
       buildModel('resnet20-gn', shapes10.manifest),
     )
@@ -113,7 +113,7 @@ describe('training on wgsl', () => {
   })
 
   it.each(modelsWithEveryLayer)(
-    'passes its own test with the kernels that GPUs get for $name, also in float16',
+    'passes the self-test with the hardware kernels for $name, also in float16',
     async (model) => {
       for (const name of (await hasFloat16Shaders())
         ? (['wgsl', 'wgsl-f16'] as const)
@@ -125,7 +125,7 @@ describe('training on wgsl', () => {
     },
   )
 
-  it('goes on after tens of thousands of commands', async () => {
+  it('keeps working after tens of thousands of commands', async () => {
     const model = smallModel()
     const runner = backend.runner(model)
     const [x, g] = [runner.space.zeros(), runner.space.zeros()]
@@ -174,7 +174,7 @@ describe('training on wgsl', () => {
     expect(together).toEqual(alone)
   })
 
-  it('goes on when a worker leaves before its step is computed', async () => {
+  it('keeps working when a worker leaves before its step is computed', async () => {
     const model = smallModel()
     const [first, second] = [1, 2].map((seed) => {
       const runner = backend.runner(model, 2)
@@ -195,7 +195,7 @@ describe('training on wgsl', () => {
     expect(backend.usable()).toBe(true)
   })
 
-  it('tells the loss of the last gradient, whenever it is asked and however often', async () => {
+  it('returns the loss of the last gradient, whenever and however often it is read', async () => {
     const runner = backend.runner(smallModel())
     const [x, g] = [runner.space.zeros(), runner.space.zeros()]
     const lossAt = async (values: Float32Array) => {
@@ -215,7 +215,7 @@ describe('training on wgsl', () => {
     expect([await runner.loss(), await runner.loss()]).toEqual([expected[0], expected[0]])
   })
 
-  it('tells models apart that have the same name', async () => {
+  it('distinguishes models that have the same name', async () => {
     const g = new ModelBuilder([32, 32, 3])
     g.dense('head', g.flatten('flatten', g.input), 10, {
       weight: { kind: 'uniform', bound: 1 },

@@ -1,6 +1,6 @@
 import { randomStream } from '../../base/random.ts'
 import type { Region } from '../../plan/operations.ts'
-import { halfBits, halfOf } from '../contract/half.fixture.ts'
+import { fromFloat16Bits, toFloat16Bits } from '../contract/half.fixture.ts'
 import type { Contents, Target } from '../contract/target.fixture.ts'
 import { openDevice } from '../gpu.ts'
 import type { WgslName } from '../types.ts'
@@ -56,7 +56,7 @@ function tilesOf(variant: number, { subgroupSize }: DeviceLimits): Tiles {
   }
 }
 
-export function targetOf(name: WgslName): Target {
+export function createWgslTarget(name: WgslName): Target {
   let parts: ReturnType<typeof partsOn> | null = null
   return {
     name,
@@ -83,7 +83,10 @@ async function run(
   const placeOf = (at: KernelMemory) => compiled.locate(at, networks - 1)
   for (let time = 0; time < 2; time++) {
     for (const [region, values] of regions)
-      commands.write(region.half ? Uint16Array.from(values, halfBits) : values, placeOf(region))
+      commands.write(
+        region.half ? Uint16Array.from(values, toFloat16Bits) : values,
+        placeOf(region),
+      )
     commands.write(parameters, placeOf('parameters'))
     commands.write(gradient, placeOf('gradient'))
     commands.write(state, placeOf('state'))
@@ -94,7 +97,7 @@ async function run(
   const read = async (at: KernelMemory, count: number) =>
     new Float32Array(await commands.read(placeOf(at), count * 4))
   const readHalves = async (at: KernelMemory, count: number) =>
-    Float32Array.from(new Uint16Array(await commands.read(placeOf(at), count * 2)), halfOf)
+    Float32Array.from(new Uint16Array(await commands.read(placeOf(at), count * 2)), fromFloat16Bits)
   const readRegion = async (region: Region, count: number) =>
     [region, await (region.half ? readHalves : read)(region, count)] as const
   const found: Contents = {

@@ -1,13 +1,13 @@
 // @module-tag long
 
 import { describe } from 'vitest'
-import { contract, operationsContract } from '../contract/index.fixture.ts'
+import { describeBackendContract, describeOperationsContract } from '../contract/index.fixture.ts'
 import { hasFloat16Shaders } from '../gpu.ts'
-import { targetOf } from './target.fixture.ts'
+import { createWgslTarget } from './target.fixture.ts'
 
-describe('wgsl', () => contract(targetOf('wgsl'), 'few'))
+describe('wgsl', () => describeBackendContract(createWgslTarget('wgsl'), 'few'))
 // Whole networks are compared in runner.browser.test.ts, because rounding errors grow from layer to
 // layer.
 describe.runIf(await hasFloat16Shaders())('wgsl-f16', () =>
-  operationsContract(targetOf('wgsl-f16')),
+  describeOperationsContract(createWgslTarget('wgsl-f16')),
 )

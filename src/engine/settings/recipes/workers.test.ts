@@ -8,7 +8,7 @@ const today = {
   batchSize: 16,
   topology: 'kautz',
   algorithm: { beta: 0.9 },
-  trainerVersion: 8,
+  trainerVersion: 9,
   learningRate: 0.013,
   drawVersion: 6,
 }
@@ -95,7 +95,7 @@ describe('a recipe that adapts to the number of workers', () => {
   it('adapts only once if a run’s stored configuration is given with its recipe', () => {
     const { config } = resolveConfig(main)
     const file = resolveStored(toStoredConfig(config), { frontEnd: 'file' })
-    expect(file.version).toBe(9)
+    expect(file.version).toBe(10)
     expect(resolveConfig({ recipe: main.recipe }, { file }).config).toEqual(config)
   })
 })

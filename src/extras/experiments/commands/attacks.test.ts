@@ -20,7 +20,7 @@ const lab = async (...flags: string[]) => {
   return written.join('')
 }
 
-it('fills a table run by run, and takes from its file what is there already', {
+it('fills the table run by run, and reuses the results in its file', {
   tags: 'long',
 }, async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'attacks-'))
@@ -64,7 +64,7 @@ it('fills a table run by run, and takes from its file what is there already', {
   }
 })
 
-it('says what cannot be run before anything runs', async () => {
+it('reports invalid settings before the first run starts', async () => {
   await expect(lab('--attackers', '2')).rejects.toThrow(
     /attackers: got 2; allowed: fewer than half of the 3 workers/,
   )

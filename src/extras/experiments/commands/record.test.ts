@@ -45,7 +45,7 @@ function changed(name: string, { by = 'A test', result = {}, config = {} }): str
   return at(name)
 }
 
-it('makes a record from the folder of a run, which holds on another number of threads', () => {
+it('makes a record from the folder of a run, which verifies with another number of threads', () => {
   expect(made).toMatchObject({
     status: 0,
     stdout: expect.stringContaining('workers: got 4; allowed: 16'),
@@ -57,14 +57,14 @@ it('makes a record from the folder of a run, which holds on another number of th
   })
 })
 
-it('ends with 2 if the settings are not those that gave the result', () => {
+it('exits with 2 if the settings do not reproduce the result', () => {
   expect(check(changed('other-rate.json', { config: { learningRate: 0.02 } }))).toMatchObject({
     status: 2,
     stdout: expect.stringMatching(/does not hold.*parametersSha256: the record says/s),
   })
 })
 
-it('ends with 1 for what is no record, and says what it is', () => {
+it('exits with 1 for a file that is not a record, and says what it is', () => {
   const refusals = [
     [
       check(path.join(run, 'summary.json')),

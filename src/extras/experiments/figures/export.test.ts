@@ -92,7 +92,7 @@ it('bytes are on a logarithmic axis, which leaves out what sent nothing; a singl
   expect(caption).toMatch(/Each line is a single run\.$/)
 })
 
-it('names from anybody stay text in an SVG, within the width of a column', () => {
+it('escapes names in an SVG, and fits them into the width of a column', () => {
   const [method] = listSweepMethods(sweep)
   const name = `<script> & ${'very '.repeat(30)}long`
   const drawing = drawFigure(
@@ -112,7 +112,7 @@ it('names from anybody stay text in an SVG, within the width of a column', () =>
   ).toBe(true)
 })
 
-it('a PDF says where its parts are, and has the font with it', async () => {
+it('a PDF has a correct cross-reference table, and embeds its font', async () => {
   const font = await loadFont()
   const pdf = Buffer.from(
     renderPdf(
@@ -226,7 +226,7 @@ it('notebooks are valid, and have the settings, the command, the metrics and the
   ).toBeNull()
 })
 
-it('names typed rules by what the others do not say, and their numbers as they do', () => {
+it('names typed rules by the lines in which they differ, and their constants by name', () => {
   const rules = ['m = 0.5 m + g\nx = mix(x - eta m)', 'm = 0.9 m + g\nx = mix(x - eta m)']
   const rows = rules.map((rule) => ({
     ...rowOf('own-rule'),

@@ -213,7 +213,7 @@ describe('the tables', () => {
       result: { ...record.result, accuracy },
     })
 
-  it('leave network, method and training open', () => {
+  it('allow any network, algorithm and training schedule', () => {
     expect(
       broken({
         model: 'fast-bn',
@@ -225,7 +225,7 @@ describe('the tables', () => {
     ).toEqual([])
   })
 
-  it('want 80 %', () => {
+  it('require an accuracy of 80 %', () => {
     expect(broken({}, 0.7999)).toEqual([
       { field: 'accuracy', message: 'got 0.7999; allowed: at least 0.8' },
     ])

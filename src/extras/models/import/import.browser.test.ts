@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
+import { getTargetBackend } from '../../../engine/backends/contract/target.fixture.ts'
 import { buildBaseModel, resolveConfig, withGroups } from '../../../engine/index.ts'
 import { measureErrorsAgainstPytorch } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
@@ -20,7 +20,7 @@ it.each(['mixed', 'vit'])(
     const errors = await measureErrorsAgainstPytorch(
       await read(`${name}.good.onnx`),
       await read(`${name}.safetensors`),
-      await backendOf('wgsl'),
+      await getTargetBackend('wgsl'),
     )
     expect(Math.max(...Object.values(errors)), JSON.stringify(errors)).toBeLessThan(1e-3)
   },
@@ -29,7 +29,7 @@ it.each(['mixed', 'vit'])(
 it.each(['fine-tuned', 'tied', 'norms'])(
   '%s agrees with its witness on WebGPU, and passes the self-test with its frozen tensors',
   async (name) => {
-    const backend = await backendOf('wgsl')
+    const backend = await getTargetBackend('wgsl')
     const { settings, listNotes } = await importOnnx(await read(`${name}.onnx`, 'kinds'), {
       name,
       backend,

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
 import { computeMaxFrameBytes } from '../../../cluster/worker/worker-exchange.ts'
-import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
+import { getTargetBackend } from '../../../engine/backends/contract/target.fixture.ts'
 import {
   buildBaseModel,
   buildTrainedModel,
@@ -51,7 +51,7 @@ describe('what both of PyTorch’s exporters write', () => {
       const errors = await measureErrorsAgainstPytorch(
         read(`${name}.onnx`),
         computed,
-        await backendOf('simd'),
+        await getTargetBackend('simd'),
       )
       expect(Math.max(...Object.values(errors)), JSON.stringify(errors)).toBeLessThan(1e-3)
     },

@@ -10,7 +10,7 @@ import {
   toTrainedModel,
   writeSafetensors,
 } from '../../../cluster/index.ts'
-import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
+import { getTargetBackend } from '../../../engine/backends/contract/target.fixture.ts'
 import {
   buildTrainedModel,
   readLayerGraph,
@@ -49,7 +49,7 @@ async function trained(name: string, more: object = {}) {
   const { config } = resolveConfig({ ...settings, ...short, ...more }, { found })
   let weights: Float32Array = new Float32Array()
   const [backend, saved] = [
-    await backendOf('simd'),
+    await getTargetBackend('simd'),
     createWorkersFromModel(buildInitialModel(config), config),
   ]
   await simulate({
@@ -89,7 +89,7 @@ describe('the check against PyTorch’s recorded logits and gradients (the witne
     'agrees for %s with tfjs',
     { tags: 'long' },
     async (name) => {
-      expect(await notesOf(name, { backend: await backendOf('cpu') })).toMatch(
+      expect(await notesOf(name, { backend: await getTargetBackend('cpu') })).toMatch(
         /e-[4-9] in the worst gradient/,
       )
     },
@@ -210,7 +210,7 @@ it.each(['fine-tuned', 'norms', 'tied'])(
     const { probabilities } = await session.run({
       pixels: new Tensor(permuteAxes(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]),
     })
-    const runner = (await backendOf('simd')).runner(buildTrainedModel(model))
+    const runner = (await getTargetBackend('simd')).runner(buildTrainedModel(model))
     const x = runner.space.zeros()
     x.write(model.weights.subarray(0, x.size))
     runner.state?.write(model.weights.subarray(x.size))

@@ -13,12 +13,11 @@ export async function prepareRunFromFlags(flags: Record<string, unknown>, earlie
     return files && toUserDataFiles(files)
   }
   const extras = { commands: [{ findData }], data: [], room: [] }
-  const { user, config, notes } = await resolveRunSettings(
-    extras,
-    { ...flags, dryRun: true },
-    {},
-    earlier,
-  )
+  const {
+    userData: user,
+    config,
+    notes,
+  } = await resolveRunSettings(extras, { ...flags, dryRun: true }, {}, earlier)
   if (!user) throw new Error(`${flags.dataset} names no files`)
   return {
     ...(user as PartitionedUserData & PartitionedExamples),

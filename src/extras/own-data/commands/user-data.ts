@@ -61,12 +61,12 @@ export function toUserDataFiles(files: UserFiles): UserDataFiles {
         config: prepared.config,
         origins: prepared.resolved.origins,
         notes: prepared.notes,
-        user: toRunData(prepared),
+        userData: toRunData(prepared),
       }
     },
     async prepareResumedRun(config) {
       const prepared = { ...partitionExamples(await source.load(config), config), config }
-      return { user: toRunData(prepared), notes: [...source.notes, ...prepared.notes] }
+      return { userData: toRunData(prepared), notes: [...source.notes, ...prepared.notes] }
     },
   }
 }

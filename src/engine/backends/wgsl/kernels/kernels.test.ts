@@ -98,7 +98,7 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
     }),
   )
 
-  it('count in whole numbers', () => {
+  it('have integer workgroup counts', () => {
     for (const { kernel } of dispatches) {
       expect(
         Object.values({ ...kernel.integers, threads: kernel.threads }).filter(
@@ -109,7 +109,7 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
     }
   })
 
-  it('keep to the limits of every device', () => {
+  it('stay within the default limits of WebGPU', () => {
     for (const { kernel, tiles } of dispatches) {
       expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(
         MAX_STORAGE_BUFFERS,
@@ -124,13 +124,13 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
     }
   })
 
-  it('reach buffers only through the functions that know how they are stored', () => {
+  it('access buffers only through their load and store functions', () => {
     for (const { kernel } of dispatches)
       for (const buffer of Object.keys(kernel.buffers))
         expect(kernel.body, kernel.name).not.toMatch(new RegExp(`\\b${buffer}\\[`))
   })
 
-  it('tell how often their loops run, for estimates', () => {
+  it('report their loop counts, for cost estimates', () => {
     for (const { kernel } of dispatches)
       expect(kernel.loops?.length ?? 0, `${kernel.name}: ${kernel.body}`).toBe(
         loopDepth(kernel.body),

@@ -65,7 +65,7 @@ const summaryOf = (done: typeof runs): SweepSummary => ({
   runs: done,
 })
 
-it('keeps what is finished, in a small file without names of machines, and never drops a run', async () => {
+it('keeps finished runs in a small file without machine names, and never drops one', async () => {
   expect(await readKnownRuns(folder, 'small')).toEqual([])
   await writeKnownSummary(folder, summaryOf(runs))
   await writeKnownSummary(folder, summaryOf(runs.slice(1)))
@@ -92,7 +92,7 @@ it('keeps the trials of a row while other rows are computed', async () => {
   expect(JSON.parse(await readFile(path.join(folder, 'small.json'), 'utf8')).runCount).toBe(3)
 })
 
-it('a sweep does not compute again what is known', async () => {
+it('a sweep does not recompute runs whose results are stored', async () => {
   const out = path.join(folder, 'out')
   const signal = new AbortController().signal
   const summary = await runSweep({

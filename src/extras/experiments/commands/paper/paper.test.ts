@@ -57,7 +57,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   const made = (scale: Scale) => (planned[scale] ??= make(scale))
 
   it.each(listClaimScales(claim))(
-    'has at scale %s each row once that its comparisons and published results need, and all runs that docs/results knows',
+    'has at scale %s exactly the rows that its comparisons and published results need, and all runs in docs/results',
     async (scale) => {
       const { keys, rows, comparisons, speedups, published, seeds } = made(scale)
       const known = await readKnownRuns(
@@ -80,7 +80,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
     },
   )
 
-  it('makes every comparison and speedup at one scale at least, and has all that is published', () => {
+  it('evaluates every comparison and speedup at some scale, and uses all published results', () => {
     const all = new Set(
       listClaimScales(claim).flatMap((scale) => [
         ...made(scale).comparisons,
@@ -134,7 +134,7 @@ describe('a comparison', () => {
   // 10 points apart.
   const ahead = runsOf('gmc', [0.52, 0.63, 0.44])
 
-  it('compares each seed with itself', () => {
+  it('pairs the runs by seed', () => {
     const { difference, seeds } = comparing(ahead, { minPoints: 0 })
     expect(seeds).toBe(3)
     expect(difference?.mean).toBeCloseTo(3, 9)
@@ -184,7 +184,7 @@ describe('a comparison', () => {
     expect(seeds.addSeeds(undecided, table)).toBe(false)
   })
 
-  it('takes a model that diverged for one that guesses', () => {
+  it('scores a diverged model at chance level', () => {
     expect(
       comparing(runsOf('gmc', [null, null, null]), { minPoints: 0 }).difference?.mean,
     ).toBeCloseTo(-40, 9)
@@ -227,7 +227,7 @@ describe('--only', () => {
   })
 })
 
-it('stands beside what others have published, with its seeds and its time', () => {
+it('is listed beside published results, with its seeds and its time', () => {
   const runs = runsOf('fedavg', [0.7, 0.72, null]).map((run) => ({ ...run, seconds: 1_800 }))
   const row = { title: 'IID', row: { algorithm: 'fedavg' }, accuracy: '71.7 %' }
   const claim = {

@@ -81,7 +81,7 @@ async function writeSweep(name: string): Promise<void> {
   await writeFile(path.join(folder, plan.name, 'summary.json'), JSON.stringify(summary))
 }
 
-it('says what holds, and leaves alone what was written by hand', async () => {
+it('states which claims hold, and keeps text that was written by hand', async () => {
   await writeSweep('ump')
   const page = path.join(folder, 'results.md')
   await writeReport(page, await readSweepResults(folder))

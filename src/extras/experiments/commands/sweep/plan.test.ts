@@ -95,7 +95,7 @@ describe('the numbers of a typed rule', () => {
 })
 
 describe('a sweep', () => {
-  it('is every combination, with trials for what is tuned and then a run for each seed', {
+  it('has every combination, with tuning trials and then one run for each seed', {
     tags: 'long',
   }, async () => {
     const plan = await planned(`
@@ -141,7 +141,7 @@ describe('a sweep', () => {
     expect(other.rows[0].candidates[0].runs[0].key).toBe(plan.rows[4].candidates[0].runs[0].key)
   })
 
-  it('has numbers as people write them, and says what it made of those that can mean two', async () => {
+  it('reads numbers as users write them, and notes how it read ambiguous ones', async () => {
     const file = path.join(folder, 'numbers.yaml')
     await writeFile(
       file,
@@ -290,7 +290,7 @@ it.each([
   },
 )
 
-it('knows the runs of a sweep that version 1 has computed: whatever a run can have since, their keys stay', async () => {
+it('keeps the keys of runs that version 1 computed, despite settings added since', async () => {
   const stored = (name: string) =>
     fileURLToPath(new URL(`../../../../cluster/results/released/41407ff/${name}`, import.meta.url))
   const plan = planSweep(await readSweepFile(stored('sweep.yaml')))
@@ -338,7 +338,7 @@ it.each([
   ],
   ['has 250,007 bytes; at most 250,000 are read', () => `name: ${'x'.repeat(250_001)}`],
   [`${'x'.repeat(79)}…: unknown field`, () => `base: { ${'x'.repeat(500)}: 1 }`],
-])('a sweep with far too much says in a line that it %s', async (message, text) => {
+])('an oversized sweep says in one line that it %s', async (message, text) => {
   const problem = await planned(text()).then(
     () => '',
     (error: Error) => error.message,
@@ -348,7 +348,7 @@ it.each([
 })
 
 describe('the table', () => {
-  it('has what did best on held-out images, and says how sure the mean is', async () => {
+  it('shows the trial that did best on held-out images, and the confidence interval of the mean', async () => {
     const plan = await planned('axes: { seed: [1, 2, 3] }\ntune: { learningRate: [0.1, 0.2, 0.3] }')
     const [row] = plan.rows
     const records = new Map<string, RunRecord>()
@@ -380,7 +380,7 @@ describe('the table', () => {
     expect(rows.map((row) => row['algorithm.rule'])).toEqual(rules)
   })
 
-  it('knows Student’s t beyond its table: 2.08596 for 20 degrees of freedom', () => {
+  it('computes Student’s t beyond its table: 2.08596 for 20 degrees of freedom', () => {
     const values = Array.from({ length: 21 }, (_, i) => i % 3)
     const { mean, interval } = estimateMean(values) ?? {}
     const deviation = Math.sqrt(values.reduce((sum, value) => sum + (value - 1) ** 2, 0) / 20)
@@ -403,7 +403,7 @@ it('expects less work where some workers rest, which they do not in gossip', () 
   expect([imagesWith('fedavg'), imagesWith('d-psgd')]).toEqual([80, 320])
 })
 
-it('expects the work of those clients who take part', () => {
+it('estimates the work of the sampled clients only', () => {
   const many = {
     clients: 1_000,
     clientsPerRound: 50,

@@ -87,7 +87,7 @@ async function expectSameResults(): Promise<SweepSummary> {
   return summary
 }
 
-it('goes on after kill -9, and ends with the numbers of runs that nobody has interrupted', async () => {
+it('resumes after kill -9, with the same results as without an interruption', async () => {
   const args = [file, '--out', path.join(folder, 'out'), '--threads', '1']
   const first = lab(...args)
   await says(first, /seed 1: .* % after/)
@@ -186,7 +186,7 @@ it('records the skew of the shards, and the relative communication cost of runs 
   for (const run of runs) expect(run.effectiveClasses).toEqual([1, 1])
 })
 
-it('lets a worker for each thread play the clients of a run, with the same result', async () => {
+it('simulates a run’s clients with one worker per thread, with the same result', async () => {
   const clients = 'algorithm: fedavg, clients: 20, clientsPerRound: 6, rounds: 2'
   await writeFile(
     file,
@@ -212,7 +212,7 @@ it('lets a worker for each thread play the clients of a run, with the same resul
 const postgres = findPostgres()
 
 it.skipIf(!postgres)(
-  'gives the same on two machines of which one dies (needs PostgreSQL)',
+  'gives the same results on two machines of which one dies (needs PostgreSQL)',
   async () => {
     const { url, stop } = await startPostgres(postgres as string)
     try {

@@ -19,7 +19,7 @@ import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 import { describeWinner, sortItems } from '../results/curves.ts'
 import { listColumns } from '../results/SweepTable.tsx'
-import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
+import { createRunningSweep } from '../sweep/sweep.fixture.ts'
 import {
   listOfferedValues,
   listVariableFields,
@@ -52,7 +52,7 @@ it('repeats the run itself, and gives another algorithm its own learning rate', 
   expect(other).toEqual(resolveConfig({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)
 })
 
-it('controls take one thing away from the run, even if its own value is not ticked', () => {
+it('each control differs from the run in one setting, even if the run’s own value is not ticked', () => {
   const [, iid, centralized, alone] = firstRuns(
     planFor(mainJob, { values: ['d-sum'], controls: controlIds }),
   )
@@ -181,7 +181,7 @@ it.each([
     .map(({ key, settings }, i): [string, RunRecord] => [
       key,
       {
-        ...sweepUnderWay.runs[0],
+        ...createRunningSweep.runs[0],
         key,
         settings,
         accuracy: { mean: 0, worst: 0, averaged: [0.3, 0.5, 0.7, ...accuracies][i] },

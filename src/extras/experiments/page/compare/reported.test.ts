@@ -7,7 +7,7 @@ import { computeRunKey } from '../../sweep/plan.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { listNeededRuns, type RunRecord } from '../../sweep/tuning.ts'
 import { describeSharedConfig, describeWinner, warnOfUnequalConditions } from '../results/curves.ts'
-import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
+import { createRunningSweep } from '../sweep/sweep.fixture.ts'
 import { planComparison, writeComparisonSweep } from './definition.ts'
 import {
   buildResultsLink,
@@ -43,7 +43,7 @@ function comparisonOf(seeds: number, path = 'alpha') {
   })
   const runs = listNeededRuns(plan, new Map()).map(
     ({ key, settings, config }): RunRecord => ({
-      ...sweepUnderWay.runs[0],
+      ...createRunningSweep.runs[0],
       ...{
         key,
         settings,

@@ -59,14 +59,14 @@ const html = renderRunReport(
   pictures.map(({ title }) => ({ title, svg: `<svg><text>${escapeText(title)}</text></svg>` })),
 )
 
-it('escapes what others have written, wherever it stands', () => {
+it('escapes users’ text everywhere', () => {
   expect(html).not.toContain('<img')
   expect(html).not.toContain('<script')
   expect(html.split(escapeText(EVIL)).length).toBeGreaterThan(4)
   expect(escapeText('a\u0000<b>"\'&')).toBe('a&lt;b&gt;&quot;&#39;&amp;')
 })
 
-it('stands alone: it names no other file', () => {
+it('is self-contained, and refers to no other file', () => {
   expect(
     html.replaceAll(escapeText(EVIL), '').match(/https?:|url\(|src=|href="(?!data:)/),
   ).toBeNull()

@@ -50,7 +50,7 @@ const rowOf = (
  * An unfinished sweep: two rows are complete, the third has only a trial run, and lacks its
  * settings, as in sweeps of earlier releases.
  */
-export const sweepUnderWay: SweepSummary = {
+export const createRunningSweep: SweepSummary = {
   schema: 'tabswarm/sweep/1',
   name: 'two of three',
   status: 'unfinished',

@@ -1,10 +1,12 @@
 import { expect, it } from 'vitest'
 import { readSweepSummary } from '../../sweep/sweep-summary.ts'
 import { buildSweepChart, buildSweepCurves, sortItems } from '../results/curves.ts'
-import { sweepUnderWay } from './sweep.fixture.ts'
+import { createRunningSweep } from './sweep.fixture.ts'
 
 it('a curve is the mean over the seeds, with a band from the worst to the best; trials do not count', () => {
-  const [dSum, gtDsum, cser] = buildSweepCurves(readSweepSummary(JSON.stringify(sweepUnderWay)))
+  const [dSum, gtDsum, cser] = buildSweepCurves(
+    readSweepSummary(JSON.stringify(createRunningSweep)),
+  )
   expect(dSum.points).toMatchObject([
     { step: 10, sentBytes: 1e6, mean: 0.4, low: 0.3, high: 0.5 },
     { step: 20, sentBytes: 2e6, mean: 0.6, low: 0.5, high: 0.7 },
@@ -14,13 +16,13 @@ it('a curve is the mean over the seeds, with a band from the worst to the best; 
 })
 
 it('leaves out steps at which a seed was not evaluated, and draws rows with steps of their own', () => {
-  const runs = sweepUnderWay.runs.map((run, i) => {
+  const runs = createRunningSweep.runs.map((run, i) => {
     if (i === 0) return { ...run, curve: run.curve.slice(1) }
     return i === 2 || i === 3
       ? { ...run, curve: run.curve.map((point) => ({ ...point, step: point.step + 5 })) }
       : run
   })
-  const { rows, lines } = buildSweepChart(buildSweepCurves({ ...sweepUnderWay, runs }))
+  const { rows, lines } = buildSweepChart(buildSweepCurves({ ...createRunningSweep, runs }))
   expect(rows.map(({ step, 0: first, 1: second }) => [step, first, second])).toEqual([
     [15, undefined, expect.closeTo(30)],
     [20, 60, undefined],
@@ -41,14 +43,14 @@ it.each([
     '{"schema":"tabswarm/summary/1"}',
     /^schema: got "tabswarm\/summary\/1"; expected .* "tabswarm\/sweep\/1"$/,
   ],
-  [JSON.stringify({ ...sweepUnderWay, runCount: -1 }), /^runCount: got -1; .*0/],
+  [JSON.stringify({ ...createRunningSweep, runCount: -1 }), /^runCount: got -1; .*0/],
   [
     JSON.stringify({
-      ...sweepUnderWay,
-      table: [{ ...sweepUnderWay.table[0], accuracy: { mean: 60 } }],
+      ...createRunningSweep,
+      table: [{ ...createRunningSweep.table[0], accuracy: { mean: 60 } }],
     }),
     /^table.0.accuracy.mean: got 60; .*1/,
   ],
-])('a wrong file is told with what was expected: %.40s', (text, message) => {
+])('refuses a wrong file, and says what was expected: %.40s', (text, message) => {
   expect(() => readSweepSummary(text)).toThrow(message)
 })

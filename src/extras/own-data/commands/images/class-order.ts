@@ -33,7 +33,7 @@ export interface ClassOrder {
 /** @param classNamesSetting the user's value of the setting `classNames` */
 export async function readClassOrder(
   classNamesSetting: unknown,
-  { run, trained }: RunStart,
+  { resumedRun: run, parentModel: trained }: RunStart,
 ): Promise<ClassOrder> {
   const csvText = run?.folder
     ? await readFile(path.join(run.folder, CLASSES_FILE), 'utf8').catch(() => null)

@@ -120,7 +120,7 @@ describe('folders 1, 2 and 10', () => {
       const home = arranged({})
       for (const [name, content] of Object.entries(files))
         writeFileSync(path.join(home, name), String(content))
-      return { run: { folder: home, saved: { config } as OpenedCheckpoint } }
+      return { resumedRun: { folder: home, checkpoint: { config } as OpenedCheckpoint } }
     }
     const resume = { dataset, resume: 'a run' }
     // Earlier releases took folder 10 for the second class, and a model that has learned this must
@@ -139,7 +139,7 @@ describe('folders 1, 2 and 10', () => {
       mean: [0.5],
       std: [0.25],
     } as TrainedModel
-    expect((await read({ dataset, workers: '1' }, { trained })).config).toMatchObject({
+    expect((await read({ dataset, workers: '1' }, { parentModel: trained })).config).toMatchObject({
       classNames: trained.classNames,
       imageStatistics: '0.5/0.25',
     })
@@ -256,7 +256,10 @@ it('assigns images to workers by a table of owners', async () => {
     ),
   )
   const earlier = {
-    run: { folder: null, saved: { config: { ...joined.config, workers: 2 } } as OpenedCheckpoint },
+    resumedRun: {
+      folder: null,
+      checkpoint: { config: { ...joined.config, workers: 2 } } as OpenedCheckpoint,
+    },
   }
   const resumed = await read({ dataset, owners, resume: 'a run' }, earlier)
   expect(resumed.pictures).toHaveLength(2)

@@ -43,7 +43,7 @@ const missingTableError = new ConfigError([
  */
 export async function openTableDataset(
   flags: Record<string, unknown>,
-  { run, trained }: RunStart = {},
+  { resumedRun: run, parentModel: trained }: RunStart = {},
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-table' || dataset === TABLE_PREFIX) throw missingTableError
@@ -51,7 +51,7 @@ export async function openTableDataset(
     refuseTableFlags(flags)
     return null
   }
-  const savedConfig = run?.saved.config
+  const savedConfig = run?.checkpoint.config
   const { given: givenSettings, readNumber } = await readGivenSettings(flags, savedConfig)
   const typedFlags: TableFlagValues = Object.fromEntries(
     tableFlagNames.flatMap((flagName) =>

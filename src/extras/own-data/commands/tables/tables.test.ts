@@ -161,7 +161,7 @@ describe('a run that is repeated', () => {
     const { config } = await planned('hospitals', flags)
     const resume = (files: string[]) =>
       openTableDataset({ dataset: `table:${files}`, resume: 'run' }, {
-        run: { saved: { config } },
+        resumedRun: { checkpoint: { config } },
       } as RunStart)
     expect((await resume(own))?.derivedSettings).toEqual({ table: config.table })
     await expect(resume(own.slice(1))).rejects.toThrow('the run began with other rows')

@@ -56,7 +56,7 @@ export async function openTextDataset(
   refuseOwnersFlag(flags)
   const { given: givenSettings, readNumber } = await readGivenSettings(
     flags,
-    runStart.run?.saved.config,
+    runStart.resumedRun?.checkpoint.config,
   )
   const location = dataset.slice(TEXTS_PREFIX.length)
   const listing = await readAuthors(location)

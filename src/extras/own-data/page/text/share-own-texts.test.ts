@@ -107,7 +107,7 @@ it('shares the model after a run, so that tabs without texts can generate with i
   useLab.setState({ run: createShownRun(['b', 'c'], 'finished', { id: 'r2', config }) })
   receiveLanguageModel(toTrainedModel(config, weights))
   expect(useInsight.getState()).toMatchObject({
-    run: 'r2',
+    runId: 'r2',
     models: new Map([[0, { averaged: weights }]]),
   })
 })
