@@ -308,8 +308,8 @@ export interface SchemaSettings {
   optimizerMatrixBeta?: number
   /** Learning rate of matrices, as a multiple of that of the other weights; above 0, at most 100 */
   optimizerMatrixRate?: number
-  /** 6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently */
-  trainerVersion?: 6 | 7 | 8
+  /** 6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently. 9: train as 8, with cheaper evaluations */
+  trainerVersion?: 6 | 7 | 8 | 9
   /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its learning rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'
   /** Epochs at the start over which the learning rate rises linearly; 0 to 1,000 */
