@@ -322,7 +322,7 @@ class ProgramInRoom implements tabswarm.Room {
       const { data } = this
       const auditNotes = auditOwnData(this.tab, data, trained.layout, libraryOptionNames)
       return {
-        ...createPublicModel({ ...trained, given: data?.given }, this.environment),
+        ...createPublicModel({ ...trained, given: data?.inputFormat }, this.environment),
         ...describeRunOutcome(config, lastEvaluation, [
           ...(data?.notes ?? []),
           ...notes,

@@ -179,7 +179,11 @@ async function planSimulation(
     options,
   )
   const partNotes = parts.flatMap(({ notes }, i) => notes.map((note) => `${namePart(i)}: ${note}`))
-  return { ...preparedRun, notes: [...partNotes, ...preparedRun.notes], given: parts[0].given }
+  return {
+    ...preparedRun,
+    notes: [...partNotes, ...preparedRun.notes],
+    given: parts[0].inputFormat,
+  }
 }
 
 /**

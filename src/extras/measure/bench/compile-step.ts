@@ -17,6 +17,7 @@ const step = {
   workers: Number(workers),
   kernels: tileSize === 'small' ? smallVariants : largeVariants,
 }
-await compileStep(step, () => writeSync(2, `\n${SHADER_MARKER}\n`))
+const STDERR = 2
+await compileStep(step, () => writeSync(STDERR, `\n${SHADER_MARKER}\n`))
 // The package `webgpu` would keep the process running.
 process.exit(0)

@@ -38,6 +38,7 @@ export async function benchCompressors(
   seconds: number,
 ): Promise<CompressorRow[]> {
   const vector = backend.vectors(VECTOR_SIZE).zeros()
+  /** The values only need to look irregular. */
   vector.write(
     Float32Array.from(
       { length: VECTOR_SIZE },

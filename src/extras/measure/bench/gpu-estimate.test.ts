@@ -2,12 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { estimateStepOnGpu, parseShaderCosts, SHADER_MARKER } from './gpu-estimate.ts'
 import { summarizeRegisters } from './registers.ts'
 
-const statistics = (latency: number, interval: number, spilled: number) => `${SHADER_MARKER}
+const statistics = (
+  latency: number,
+  interval: number,
+  spilledRegisters: number,
+) => `${SHADER_MARKER}
 *** SHADER STATS ***
 SGPRS: 128
 VGPRS: 72
 Spilled SGPRs: 0
-Spilled VGPRs: ${spilled}
+Spilled VGPRs: ${spilledRegisters}
 Latency: ${latency}
 Inverse Throughput: ${interval}
 ********************
@@ -18,8 +22,8 @@ describe('the estimate of a training step', () => {
     expect(
       parseShaderCosts(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`),
     ).toEqual([
-      { latency: 2400, interval: 240, spilled: 0 },
-      { latency: 800, interval: 16, spilled: 7 },
+      { latency: 2400, interval: 240, spilledRegisters: 0 },
+      { latency: 800, interval: 16, spilledRegisters: 7 },
     ])
     expect(() => parseShaderCosts(`${SHADER_MARKER}\nnothing`)).toThrow(
       'does not tell "Spilled VGPRs"',
@@ -52,8 +56,8 @@ describe('the estimate of a training step', () => {
       cacheMiB: 1,
     }
     const shaders = [
-      { latency: 8_000, interval: 100, spilled: 0 },
-      { latency: 1_000, interval: 10, spilled: 3 },
+      { latency: 8_000, interval: 100, spilledRegisters: 0 },
+      { latency: 1_000, interval: 10, spilledRegisters: 3 },
     ]
     const common = { threads: 64, workgroup: 64, loops: [], bytes: 0 }
     const { ms, dispatches, spilledRegisters, kernels } = estimateStepOnGpu(

@@ -52,7 +52,7 @@ export interface EstimateRow extends StepSettings {
  * from start to end, `interval` how many pass between the ends of two waves.
  */
 export interface ShaderCost {
-  spilled: number
+  spilledRegisters: number
   latency: number
   interval: number
 }
@@ -108,8 +108,10 @@ export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
  * Estimates the milliseconds of a kernel that reads two float32 vectors of this size and writes
  * one.
  */
-export const estimateVectorKernel = (gpu: Gpu, size: number): number =>
-  DISPATCH_START_US / 1e3 + (12 * size) / gpu.memoryGBs / 1e6
+export function estimateVectorKernel(gpu: Gpu, size: number): number {
+  const movedBytes = 3 * Float32Array.BYTES_PER_ELEMENT * size
+  return DISPATCH_START_US / 1e3 + movedBytes / gpu.memoryGBs / 1e6
+}
 
 /**
  * Estimates a step on one GPU from the work of its dispatches.
@@ -121,9 +123,10 @@ export function estimateStepOnGpu(
   shaders: ShaderCost[],
 ): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
   const byKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
-  for (const { kernel, shader, threads, workgroup, loops, bytes } of dispatchWork) {
+  for (const { kernel, shader, threads, workgroup, loops: loopCounts, bytes } of dispatchWork) {
     const { latency, interval } = shaders[shader]
-    const loopFactor = loops.reduce(
+    // Corrects the compiler's statistics from its assumed iterations to the real ones.
+    const loopFactor = loopCounts.reduce(
       (product, count, depth) =>
         (product * count) / (ASSUMED_ITERATIONS[depth] ?? ASSUMED_INNER_ITERATIONS),
       1,
@@ -145,7 +148,7 @@ export function estimateStepOnGpu(
   return {
     ms: kernels.reduce((total, { ms }) => total + ms, 0),
     dispatches: dispatchWork.length,
-    spilledRegisters: Math.max(...shaders.map(({ spilled }) => spilled)),
+    spilledRegisters: Math.max(...shaders.map(({ spilledRegisters }) => spilledRegisters)),
     kernels,
   }
 }
@@ -204,7 +207,7 @@ export const parseShaderStatistics = (text: string) =>
 /** Reads the statistics that Mesa prints with RADV_DEBUG=shaderstats. */
 export function parseShaderCosts(text: string): ShaderCost[] {
   return parseShaderStatistics(text).map((getStatistic) => ({
-    spilled: getStatistic('Spilled VGPRs') + getStatistic('Spilled SGPRs'),
+    spilledRegisters: getStatistic('Spilled VGPRs') + getStatistic('Spilled SGPRs'),
     latency: getStatistic('Latency'),
     interval: getStatistic('Inverse Throughput'),
   }))

@@ -23,18 +23,18 @@ export function formatDeviceTable({ models }: DeviceSpeed): string {
     'of memory',
     'slowest kernels',
   ]
-  const lines = models.map(({ model, engines, limits }) => [
+  const lines = models.map(({ model, engines, limits: bottlenecks }) => [
     model,
     ...engines.map(({ imagesPerSecond }) =>
       imagesPerSecond === null ? '-' : formatSpeed(imagesPerSecond),
     ),
-    formatPercent(limits?.shareOfPeak),
-    formatPercent(limits?.shareOfMemory),
-    limits?.slowest
+    formatPercent(bottlenecks?.shareOfPeak),
+    formatPercent(bottlenecks?.shareOfMemory),
+    bottlenecks?.slowest
       .map(({ kernel, size, share }) => `${kernel} (${size}) ${formatPercent(share)}`)
       .join('; ') ?? '-',
   ])
-  return alignTable([header, ...lines], 1, header.length - 1)
+  return alignTable([header, ...lines], /* labelColumns */ 1, header.length - 1)
 }
 
 /** Formats one line for each model and engine. */

@@ -66,9 +66,7 @@ function createDeviceSuite(): Command {
   return createModelSuite(
     'device',
     'how fast this device trains on each engine that works here, and what limits it',
-    3,
-    ['cnn', 'resnet20-gn', 'vit'],
-    32,
+    { seconds: 3, models: ['cnn', 'resnet20-gn', 'vit'], batch: 32 },
   ).action(async ({ models, batch, seconds, json }: ModelFlags) => {
     const engines = await listAvailableEngines()
     reportProgress(`${models.length * engines.length} measurements of ${seconds} s each`)
@@ -101,17 +99,17 @@ const listSpeedLines = ({ models }: DeviceSpeed): string[] =>
   )
 
 function createCompressorSuite(): Command {
-  return createSuite('compressors', 'every compressor on a vector of ResNet20', 2).action(
-    async ({ seconds, json }: Flags) => {
-      const rows = await benchCompressors(await openBackend(await chooseBackend('simd')), seconds)
-      if (json) return printJson('compressors', { adapter: null, rows })
-      process.stdout.write(`${describeMachine()}\n`)
-      for (const { compressor, medianMs, p95Ms, allocatedKiB, entries } of rows)
-        process.stdout.write(
-          `${compressor.padEnd(14)} median ${medianMs.toFixed(2)} ms, p95 ${p95Ms.toFixed(2)} ms, ${allocatedKiB.toFixed(0)} KiB allocated, ${entries} entries\n`,
-        )
-    },
-  )
+  return createSuite('compressors', 'every compressor on a vector of ResNet20', {
+    seconds: 2,
+  }).action(async ({ seconds, json }: Flags) => {
+    const rows = await benchCompressors(await openBackend(await chooseBackend('simd')), seconds)
+    if (json) return printJson('compressors', { adapter: null, rows })
+    process.stdout.write(`${describeMachine()}\n`)
+    for (const { compressor, medianMs, p95Ms, allocatedKiB, entries } of rows)
+      process.stdout.write(
+        `${compressor.padEnd(14)} median ${medianMs.toFixed(2)} ms, p95 ${p95Ms.toFixed(2)} ms, ${allocatedKiB.toFixed(0)} KiB allocated, ${entries} entries\n`,
+      )
+  })
 }
 
 function createEngineSuite(): Command {
@@ -119,8 +117,7 @@ function createEngineSuite(): Command {
   return createModelSuite(
     'engine',
     'training steps of wgsl, simd and their peers, in turns in one Chromium',
-    6,
-    ['cnn', 'resnet20-gn', 'vit'],
+    { seconds: 6, models: ['cnn', 'resnet20-gn', 'vit'] },
   )
     .addOption(
       acceptListOf(new Option('--engines <list>', 'which, with commas'), engineNames)
@@ -164,8 +161,7 @@ function createKernelSuite(): Command {
   return createModelSuite(
     'kernels',
     "the kernels of a training step, and their share of the device's peak",
-    0.1,
-    ['resnet20-gn'],
+    { seconds: 0.1, models: ['resnet20-gn'] },
   )
     .addOption(
       acceptOneOf(new Option('--engine <name>', 'whose'), compiledBackendNames)
@@ -249,14 +245,14 @@ function createEstimateSuite(): Command {
     })
 }
 
-function createSuite(name: string, description: string, seconds: number): Command {
+function createSuite(name: string, description: string, defaults: { seconds: number }): Command {
   return new Command(name)
     .description(description)
     .option(
       '--seconds <number>',
       'time for each row',
       createNumberParser('--seconds', { above: 0, max: 600 }),
-      seconds,
+      defaults.seconds,
     )
     .option('--json', JSON_HELP)
 }
@@ -264,11 +260,10 @@ function createSuite(name: string, description: string, seconds: number): Comman
 function createModelSuite(
   name: string,
   description: string,
-  seconds: number,
-  models: ModelName[],
-  batch = 16,
+  defaults: { seconds: number; models: ModelName[]; batch?: number },
 ): Command {
-  return createSuite(name, description, seconds)
+  const { seconds, models, batch = 16 } = defaults
+  return createSuite(name, description, { seconds })
     .addOption(createModelsOption(models))
     .option(
       '--batch <number>',

@@ -52,9 +52,9 @@ export function createVerifyCommand(): Command {
           : openNodeRunner(backend))
         const countByStatus = { passed: 0, failed: 0, 'not-implemented': 0 }
         try {
-          process.stderr.write(`backend: ${runner.reason}\n`)
-          for (const file of cases) {
-            const result = await runner.run(file)
+          process.stderr.write(`backend: ${runner.description}\n`)
+          for (const caseFile of cases) {
+            const result = await runner.run(caseFile)
             countByStatus[result.status]++
             process.stdout.write(`${formatCaseResult(result)}\n`)
           }
@@ -80,19 +80,19 @@ function formatCaseResult(result: CaseResult): string {
 /** Runs cases on one backend. */
 interface CaseRunner {
   /** Tells the user which backend computes, and why. */
-  reason: string
-  run(file: CaseFile): Promise<CaseResult>
+  description: string
+  run(caseFile: CaseFile): Promise<CaseResult>
   close(): Promise<void>
 }
 
 async function openNodeRunner(name: RunConfig['backend']): Promise<CaseRunner> {
   const backend = await openBackend(await chooseBackend(name))
   return {
-    reason: backend.choice.reason,
-    run: async (file) =>
-      file.kind === 'trajectory'
-        ? verifyTrajectory(file.json, backend)
-        : verifyModelCase(await readModelCase(file.folder), backend),
+    description: backend.choice.reason,
+    run: async (caseFile) =>
+      caseFile.kind === 'trajectory'
+        ? verifyTrajectory(caseFile.json, backend)
+        : verifyModelCase(await readModelCase(caseFile.folder), backend),
     close: async () => {},
   }
 }
@@ -121,20 +121,20 @@ async function openChromiumRunner(
     )
     let routeCount = 0
     // The page fetches the files of a model case, so they are served under a route of their own.
-    const toPageCase = async (file: CaseFile): Promise<PageCase> => {
-      if (file.kind === 'trajectory') return { kind: 'trajectory', json: file.json }
+    const toPageCase = async (caseFile: CaseFile): Promise<PageCase> => {
+      if (caseFile.kind === 'trajectory') return { kind: 'trajectory', json: caseFile.json }
       const folder = `${server.url}case-${routeCount++}`
       await page.route(`${folder}/*`, (route) =>
         route.fulfill({
-          path: path.join(file.folder, path.basename(new URL(route.request().url()).pathname)),
+          path: path.join(caseFile.folder, path.basename(new URL(route.request().url()).pathname)),
         }),
       )
       return { kind: 'model', folder }
     }
     return {
-      reason: `${reason}, in headless Chromium`,
-      run: async (file) => {
-        const pageCase = await toPageCase(file)
+      description: `${reason}, in headless Chromium`,
+      run: async (caseFile) => {
+        const pageCase = await toPageCase(caseFile)
         return page.evaluate(
           (pageCase) => (globalThis as unknown as { verify: VerifyPort }).verify.run(pageCase),
           pageCase,

@@ -43,7 +43,9 @@ export function DeviceApp() {
         <p role="status">{formatStatus(measurement)}</p>
       </div>
       {speed && <SpeedsCard speed={speed} />}
-      {speed?.models.some(({ limits }) => limits) && <LimitsCard speed={speed} />}
+      {speed?.models.some(({ limits: bottlenecks }) => bottlenecks) && (
+        <BottlenecksCard speed={speed} />
+      )}
       {speed && state === 'finished' && (
         <ReportCard report={formatSpeedReport(speed, describeDevice())} />
       )}
@@ -76,6 +78,7 @@ function formatStatus({ speed, state, problem }: Measurement): string {
     return doneCount > 0 && doneCount === totalCount
       ? texts.profiling
       : texts.progress(doneCount, totalCount)
+  // The summary names the fastest engine of the first model.
   const [fastestEngine] = (speed?.models ?? [])
     .flatMap(({ model, engines }) => engines.map((engine) => ({ model, ...engine })))
     .filter(({ model }) => model === speed?.models[0].model)
@@ -128,11 +131,13 @@ function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
   )
 }
 
-function Speed({ imagesPerSecond, problem, tested }: EngineSpeed) {
+function Speed({ imagesPerSecond, problem, tested: hasPassedSelfTest }: EngineSpeed) {
   if (problem !== null) return texts.failed
   if (imagesPerSecond === null) return '…'
   return (
-    <span title={tested ? texts.selfTestPassed : undefined}>{formatSpeed(imagesPerSecond)}</span>
+    <span title={hasPassedSelfTest ? texts.selfTestPassed : undefined}>
+      {formatSpeed(imagesPerSecond)}
+    </span>
   )
 }
 
@@ -142,8 +147,14 @@ const formatPercent = (share: number | null | undefined) =>
 /**
  * Shows the device's peak compute and memory bandwidth, and how much of them a training step uses.
  */
-function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { speed: DeviceSpeed }) {
-  const hasMemoryShare = models.some(({ limits }) => limits?.shareOfMemory != null)
+function BottlenecksCard({
+  speed: { adapter, models, peakGflops, memoryGBs },
+}: {
+  speed: DeviceSpeed
+}) {
+  const hasMemoryShare = models.some(
+    ({ limits: bottlenecks }) => bottlenecks?.shareOfMemory != null,
+  )
   return (
     <Card title={texts.limitsTitle} help={texts.limitsHelp} className="figures">
       <dl className="device-facts">
@@ -163,13 +174,13 @@ function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { spe
           texts.slowest,
         ]}
       >
-        {models.map(({ model, limits }) => (
+        {models.map(({ model, limits: bottlenecks }) => (
           <tr key={model}>
             <th scope="row">{model}</th>
-            <td>{formatPercent(limits?.shareOfPeak)}</td>
-            {hasMemoryShare && <td>{formatPercent(limits?.shareOfMemory)}</td>}
+            <td>{formatPercent(bottlenecks?.shareOfPeak)}</td>
+            {hasMemoryShare && <td>{formatPercent(bottlenecks?.shareOfMemory)}</td>}
             <td>
-              {limits?.slowest.map(({ kernel, size, share }) => (
+              {bottlenecks?.slowest.map(({ kernel, size, share }) => (
                 <div key={`${kernel} ${size}`}>
                   {formatPercent(share)} {kernel} <span className="dim">{size}</span>
                 </div>

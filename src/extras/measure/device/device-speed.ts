@@ -66,7 +66,7 @@ export interface EngineSpeed {
 }
 
 /** The bottlenecks of a model's training step on the first engine. */
-export interface StepLimits {
+export interface StepBottlenecks {
   /** The speed of convolutions and matrix products, as a share of `peakGflops`. */
   shareOfPeak: number
   /**
@@ -81,8 +81,8 @@ export interface StepLimits {
 export interface ModelSpeed {
   model: ModelName
   engines: EngineSpeed[]
-  /** Null until the step has been profiled. */
-  limits: StepLimits | null
+  /** The bottlenecks; null until the step has been profiled. */
+  limits: StepBottlenecks | null
 }
 
 export interface DeviceSpeed {
@@ -137,6 +137,7 @@ export async function* measureDevice({
   yield result
   for (const modelSpeed of result.models) {
     const model = buildModel(modelSpeed.model, shapes10.manifest)
+    // What the backend is autotuned for: an endless run of one worker, which evaluates one batch.
     const workload = {
       model,
       batch,
@@ -154,13 +155,15 @@ export async function* measureDevice({
   const workingEntries = [...firstBackends].filter(
     ([modelSpeed]) => modelSpeed.engines[0].problem === null,
   )
-  const usableEntry = workingEntries.find(([, backend]) => backend.usable())
-  if (usableEntry) result.memoryGBs = await measureMemoryBandwidth(usableEntry[1])
+  const usableBackend = workingEntries
+    .map(([, backend]) => backend)
+    .find((backend) => backend.usable())
+  if (usableBackend) result.memoryGBs = await measureMemoryBandwidth(usableBackend)
   for (const selector of selectors) selector.close()
   yield result
   if (!(compiledBackendNames as readonly BackendName[]).includes(engines[0])) return
   for (const [modelSpeed, backend] of workingEntries) {
-    modelSpeed.limits = await measureStepLimits(result, modelSpeed.model, backend)
+    modelSpeed.limits = await measureStepBottlenecks(result, modelSpeed.model, backend)
     yield result
   }
 }
@@ -208,11 +211,11 @@ async function* compareEngines(
   for await (const _ of turns) yield result
 }
 
-async function measureStepLimits(
+async function measureStepBottlenecks(
   result: DeviceSpeed,
   model: ModelName,
   { choice, kernels: variants }: SelectedBackend,
-): Promise<StepLimits> {
+): Promise<StepBottlenecks> {
   const network = buildModel(model, shapes10.manifest)
   const batch = await createBenchBatch(result.batch, network)
   const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(
@@ -260,6 +263,7 @@ async function measureMemoryBandwidth(backend: Backend): Promise<number> {
   const timeAdditions = async (repetitions: number) => {
     const start = performance.now()
     for (let i = 0; i < repetitions; i++) v.add(0.5, w)
+    // Reading one value waits until the device has finished.
     await v.sample(0, 1, 1)
     return performance.now() - start
   }
@@ -269,7 +273,8 @@ async function measureMemoryBandwidth(backend: Backend): Promise<number> {
     const repetitions = Math.min(1_000, Math.ceil(BANDWIDTH_TEST_MS / Math.max(0.1, singleMs)))
     // The difference cancels the fixed cost of starting and of reading the result.
     const ms = ((await timeAdditions(1 + repetitions)) - (await timeAdditions(1))) / repetitions
-    return (3 * 4 * BANDWIDTH_VECTOR_SIZE) / Math.max(ms, 1e-3) / 1e6
+    const movedBytes = 3 * Float32Array.BYTES_PER_ELEMENT * BANDWIDTH_VECTOR_SIZE
+    return movedBytes / Math.max(ms, 1e-3) / 1e6
   } finally {
     v.dispose()
     w.dispose()

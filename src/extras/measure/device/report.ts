@@ -18,13 +18,15 @@ export function formatSpeedLine(
   environment: string,
 ): string {
   const speeds = models.map(({ model, engines }) => {
-    const engineTexts = engines.map(({ engine, imagesPerSecond, problem, tested }) => {
-      const speedText =
-        imagesPerSecond === null
-          ? 'not measured'
-          : `${formatSpeed(imagesPerSecond)}${tested ? ' (self-test passed)' : ''}`
-      return `${engine} ${problem === null ? speedText : `failed (${problem})`}`
-    })
+    const engineTexts = engines.map(
+      ({ engine, imagesPerSecond, problem, tested: hasPassedSelfTest }) => {
+        const speedText =
+          imagesPerSecond === null
+            ? 'not measured'
+            : `${formatSpeed(imagesPerSecond)}${hasPassedSelfTest ? ' (self-test passed)' : ''}`
+        return `${engine} ${problem === null ? speedText : `failed (${problem})`}`
+      },
+    )
     return `${model} ${engineTexts.join(', ')}`
   })
   const peak = peakGflops === null ? [] : [`${formatSpeed(peakGflops)} GFLOP/s`]
@@ -55,7 +57,7 @@ function listEngineDetails({ firstStepSeconds, selfTest, reason }: EngineSpeed):
  * look for it.
  */
 export function formatSpeedReport(speed: DeviceSpeed, environment: string): string {
-  const paragraphs = speed.models.map(({ model, engines, limits }) => {
+  const paragraphs = speed.models.map(({ model, engines, limits: bottlenecks }) => {
     const engineLines = engines.flatMap((engineSpeed) => {
       if (engineSpeed.imagesPerSecond === null) return []
       const lines = [
@@ -64,7 +66,7 @@ export function formatSpeedReport(speed: DeviceSpeed, environment: string): stri
       ]
       return `${engineSpeed.engine}: ${lines.join('\n    ')}`
     })
-    const kernelLines = limits?.slowest.map(
+    const kernelLines = bottlenecks?.slowest.map(
       ({ kernel, size, share }) => `\n    ${(100 * share).toFixed(0)} % ${kernel} (${size})`,
     )
     return [

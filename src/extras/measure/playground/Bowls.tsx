@@ -21,10 +21,14 @@ const PIXELS_PER_UNIT = 34
 /** Update directions with a smaller norm get no arrow, and their angle is meaningless. */
 const MIN_DIRECTION_NORM = 0.05
 
+/** Keeps the points of a diverged run at a distance that SVG can draw. */
+const MAX_DISTANCE_PIXELS = 1e5
+const MAX_ARROW_PIXELS = 2.6 * PIXELS_PER_UNIT
+
 const toPixels = (point: ArrayLike<number>) =>
-  scalePlanePoint([point[0], point[1]], PIXELS_PER_UNIT, 1e5)
+  scalePlanePoint([point[0], point[1]], PIXELS_PER_UNIT, MAX_DISTANCE_PIXELS)
 const toDescentArrow = (slope: Float32Array) =>
-  scalePlanePoint([-slope[0], -slope[1]], PIXELS_PER_UNIT / 2, 2.6 * PIXELS_PER_UNIT)
+  scalePlanePoint([-slope[0], -slope[1]], PIXELS_PER_UNIT / 2, MAX_ARROW_PIXELS)
 
 interface Props {
   bowls: QuadraticProblem

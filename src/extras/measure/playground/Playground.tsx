@@ -1,6 +1,7 @@
 /*
  * The playground page: four workers optimize in a plane, each with a quadratic loss of its own (a
  * "bowl"). Two algorithms run side by side, and again whenever the scene (all settings) changes.
+ * `scene.show` is the name of the chosen preset.
  */
 
 import './playground.css'
@@ -115,8 +116,10 @@ export function Playground() {
 }
 
 /** Keeps a coordinate inside the drawing, with a margin, and rounds it for the URL. */
-const clampToExtent = (value: number, extent: number) =>
-  Number(Math.max(0.4 - extent, Math.min(extent - 0.4, value)).toFixed(2))
+function clampToExtent(value: number, extent: number): number {
+  const margin = 0.4
+  return Number(Math.max(margin - extent, Math.min(extent - margin, value)).toFixed(2))
+}
 
 function formatSliderValue(name: keyof typeof playgroundSliders, value: number): string {
   if (name !== 'dropped') return `${value}`
@@ -151,7 +154,7 @@ function usePlaygroundRuns(scene: Scene): PlaygroundRun[] {
     void Promise.all(
       playgroundPresets[scene.show]
         .listAlgorithms(scene)
-        .map((side) => runPlaygroundAlgorithm(scene, side)),
+        .map((algorithm) => runPlaygroundAlgorithm(scene, algorithm)),
     ).then((newRuns) => isCurrent && setRuns(newRuns))
     // Safari allows only 100 history changes in 30 seconds, and a slider makes more.
     const timer = setTimeout(() => history.replaceState(null, '', toSceneQuery(scene)), 400)

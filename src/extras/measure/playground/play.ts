@@ -38,6 +38,7 @@ export const createBowlProblem = ({ minima, skew }: Scene): QuadraticProblem => 
     [1.2, 0.5],
     [0.6, 1.3],
   ],
+  /** `minima` is a flat list with the x and y of each worker. */
   minimizer: [0, 2, 4, 6].map((offset) => [skew * minima[offset], skew * minima[offset + 1]]),
   start: [-7, 1.5],
 })

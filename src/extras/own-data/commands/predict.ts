@@ -91,7 +91,7 @@ async function readUsableImages(
   if (unreadable.size === 0) return { files: [...paths], images }
   const leftOut = [...unreadable]
     .sort(([a], [b]) => a - b)
-    .map(([position, why]) => ({ file: paths[position], why }))
+    .map(([position, reason]) => ({ file: paths[position], reason }))
   for (const line of describeLeftOutFiles(leftOut)) process.stderr.write(`${line}\n`)
   process.exitCode = 1
   const readablePositions = [...paths.keys()].filter((position) => !unreadable.has(position))

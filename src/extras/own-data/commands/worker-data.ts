@@ -42,6 +42,7 @@ export async function openWorkerData(
   { dataset, count, ...flags }: Record<string, unknown>,
   printNote: (sentence: string) => void,
 ) {
+  // The worker's own flags are taken out, so that only those for tables remain.
   const { join, name, cores, backend, state, ...tableFlags } = flags
   if (dataset === undefined) {
     refuseTableFlags(tableFlags)
@@ -96,6 +97,7 @@ async function readOwnData(dataset: string, tableFlags: TableFlagValues): Promis
       'table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab',
     )
   const { modality, notes, classNames } = source
+  // The larger of the two sizes in which the user's images are stored.
   const side = ownImageSizes[1]
   const { parts } = await source.load(
     resolveConfig(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, {

@@ -30,8 +30,8 @@ export const EMBEDDING_BATCH_SIZE = 8
 /**
  * Opens the backbone. It takes 90 MB, until nothing refers to the result or the GPU is closed.
  * @param packedBackbone the file of `packBackbone`
- * @param gpu by default it runs on the CPU, which gives the same embeddings on every device and in
- * every batch
+ * @param gpu without it, the backbone runs on the CPU, which gives the same embeddings on every
+ * device and in every batch
  * @throws LabError `backend` if the GPU fails its self-test
  * @example const embedding = await (await openBackbone(packed))(image, [64, 64, 3])
  */
@@ -41,7 +41,7 @@ export async function openBackbone(packedBackbone: Uint8Array, gpu?: Backend): P
   if (gpu) await runner.prepare(EMBEDDING_BATCH_SIZE, { evaluated: 0 })
   const emptyParameters = runner.space.zeros()
   const { input, width } = backbone
-  const table = buildNormalizationTable(input)
+  const normalizationTable = buildNormalizationTable(input)
   return async (images, shape) => {
     const sourceBytes = countImageBytes(shape)
     const inputBytes = countImageBytes(input.imageShape)
@@ -55,7 +55,7 @@ export async function openBackbone(packedBackbone: Uint8Array, gpu?: Backend): P
         toBackboneInput(images.subarray(i * sourceBytes, (i + 1) * sourceBytes), shape),
         i * inputBytes,
       )
-    const imageBatch = { bytes, crops: new Int8Array(3 * batchSize), table }
+    const imageBatch = { bytes, crops: new Int8Array(3 * batchSize), table: normalizationTable }
     const values = await runner.logits(
       emptyParameters,
       { images: imageBatch, labels: new Uint8Array(batchSize) },

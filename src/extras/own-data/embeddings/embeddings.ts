@@ -120,7 +120,10 @@ const shouldUseGpu = ({ config, backend }: EmbeddingRun) =>
       (config?.backend === 'auto' ? backend.choice.hardware : config?.backend.startsWith('wgsl')),
   )
 
-/** With `auto`, the CPU also embeds if the GPU fails its self-test. */
+/**
+ * Opens the backbone on the GPU or on CPU threads. With the backend `auto`, it falls back to the
+ * CPU if the GPU fails its self-test.
+ */
 async function openEmbedders(
   run: EmbeddingRun,
   { loadBackbone, threads, showMessage }: DataAccess,

@@ -109,12 +109,12 @@ it('one line says how many files were left out, and which', () => {
     'cat/notes.txt',
   ]
   expect(strays.map(isSystemFile)).toEqual([true, true, true, true, false])
-  expect(describeLeftOutFiles(strays.map((file) => ({ file, why: 'no image' })))).toEqual([
+  expect(describeLeftOutFiles(strays.map((file) => ({ file, reason: 'no image' })))).toEqual([
     'Left out 4 files that cannot be read as images: __MACOSX, cat/Icon, cat/desktop.ini, cat/notes.txt',
   ])
   const many = Array.from({ length: 1_000 }, (_, i) => ({
     file: `${i}.HEIC`,
-    why: 'heic' as const,
+    reason: 'heic' as const,
   }))
   expect(describeLeftOutFiles(many)).toEqual([
     '1000 HEIC photos, which the lab cannot read; convert them to JPEG: 0.HEIC, 1.HEIC, 10.HEIC, 100.HEIC, 101.HEIC and 995 more',

@@ -79,14 +79,14 @@ export function findClassesInFolders(imagePaths: readonly string[]): FolderOfCla
   const folders = findClassFolders([...root.folders.values()])
   const classes = new Map<string, Folder[]>()
   for (const folder of folders) {
-    const namesakes = classes.get(folder.name) ?? []
-    const duplicate = namesakes.find(({ split }) => split === folder.split)
+    const sameNameFolders = classes.get(folder.name) ?? []
+    const duplicate = sameNameFolders.find(({ split }) => split === folder.split)
     if (duplicate)
       throw new LabError(
         'dataset',
         `${duplicate.path} and ${folder.path} have the same name. Put the images of each class into one folder with a name of its own`,
       )
-    classes.set(folder.name, [...namesakes, folder])
+    classes.set(folder.name, [...sameNameFolders, folder])
   }
   const splits = [...new Set(folders.map(({ split }) => split))].filter((split) => split !== null)
   if (
@@ -155,15 +155,15 @@ function buildFolderTree(imagePaths: readonly string[]): Folder {
     const names = imagePath.split('/').slice(0, -1)
     let currentFolder = root
     for (const name of names) {
-      const inner =
+      const subfolder =
         currentFolder.folders.get(name) ??
         createFolder(currentFolder === root ? name : `${currentFolder.path}/${name}`, name)
-      currentFolder.folders.set(name, inner)
-      currentFolder = inner
+      currentFolder.folders.set(name, subfolder)
+      currentFolder = subfolder
     }
     currentFolder.positions.push(position)
   }
-  for (const inner of root.folders.values()) flattenGenericFolders(inner)
+  for (const subfolder of root.folders.values()) flattenGenericFolders(subfolder)
   return root
 }
 
@@ -171,7 +171,7 @@ function buildFolderTree(imagePaths: readonly string[]): Folder {
  * Moves images out of generic folders such as `n01443537/images`, if nothing else is beside them.
  */
 function flattenGenericFolders(folder: Folder): void {
-  for (const inner of folder.folders.values()) flattenGenericFolders(inner)
+  for (const subfolder of folder.folders.values()) flattenGenericFolders(subfolder)
   const [onlyChild, secondChild] = folder.folders.values()
   if (
     !onlyChild ||
@@ -190,13 +190,14 @@ function flattenGenericFolders(folder: Folder): void {
  * folders: a wrapper around everything, splits, and groups of classes.
  */
 function findClassFolders(level: Folder[]): Folder[] {
-  const inner = level.flatMap(({ folders }) => [...folders.values()])
-  if (inner.length === 0) return level
+  const subfolder = level.flatMap(({ folders }) => [...folders.values()])
+  if (subfolder.length === 0) return level
   const areSplits = level.length > 1 && level.every(({ name }) => SPLIT_NAME.test(name))
   for (const { path, split, folders } of level)
     for (const folder of folders.values()) folder.split = areSplits ? path : split
-  const deeperClasses = findClassFolders(inner)
+  const deeperClasses = findClassFolders(subfolder)
   // A few stray images beside the class folders do not make their parent a class.
+  // They count as a few if they are less than a third of all its images.
   const isWrapper =
     level.length === 1 &&
     deeperClasses.length > 1 &&
@@ -238,14 +239,18 @@ export function describeNameClash(names: readonly string[], kind = 'classes'): s
 /** A file that is not used for training, and the reason. */
 export interface LeftOutFile {
   file: string
-  why: 'no image' | 'heic' | 'cut off' | 'no class' | 'no label' | 'linked twice'
+  reason: 'no image' | 'heic' | 'cut off' | 'no class' | 'no label' | 'linked twice'
 }
 
 /** Returns a sentence for each reason to leave files out, with their number and names. */
 export function describeLeftOutFiles(leftOut: readonly LeftOutFile[]): string[] {
-  const listFiles = (reason: LeftOutFile['why']) =>
+  const listFiles = (reason: LeftOutFile['reason']) =>
     [
-      ...new Set(leftOut.filter(({ why }) => why === reason).map(({ file }) => formatPath(file))),
+      ...new Set(
+        leftOut
+          .filter(({ reason: fileReason }) => fileReason === reason)
+          .map(({ file }) => formatPath(file)),
+      ),
     ].sort()
   const nonImageFiles = listFiles('no image')
   const heicFiles = listFiles('heic')
@@ -253,39 +258,27 @@ export function describeLeftOutFiles(leftOut: readonly LeftOutFile[]): string[] 
   const links = listFiles('linked twice')
   const truncatedFiles = listFiles('cut off')
   const unlabeledFiles = listFiles('no label')
-  return [
-    ...(nonImageFiles.length > 0
-      ? [
-          `Left out ${formatFileCount(nonImageFiles)} that cannot be read as ${nonImageFiles.length === 1 ? 'an image' : 'images'}: ${formatNameList(nonImageFiles)}`,
-        ]
-      : []),
-    ...(heicFiles.length === 1
-      ? [`${heicFiles[0]} is a HEIC photo, which the lab cannot read; convert it to JPEG`]
-      : []),
-    ...(heicFiles.length > 1
-      ? [
-          `${heicFiles.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${formatNameList(heicFiles)}`,
-        ]
-      : []),
-    ...(truncatedFiles.length > 0
-      ? [
-          `Left out ${formatFileCount(truncatedFiles)} of which most is missing: ${formatNameList(truncatedFiles)}`,
-        ]
-      : []),
-    ...(unlabeledFiles.length > 0
-      ? [
-          `Left out ${formatFileCount(unlabeledFiles)} whose class nothing says: ${formatNameList(unlabeledFiles)}`,
-        ]
-      : []),
-    ...(strayFiles.length > 0
-      ? [
-          `Left out ${formatFileCount(strayFiles)} beside the folders of the classes: ${formatNameList(strayFiles)}`,
-        ]
-      : []),
-    ...(links.length > 0
-      ? [`Left out links to folders that are there already: ${formatNameList(links)}`]
-      : []),
-  ]
+  const sentences: string[] = []
+  const addSentence = (files: string[], description: string) => {
+    if (files.length > 0)
+      sentences.push(`Left out ${formatFileCount(files)} ${description}: ${formatNameList(files)}`)
+  }
+  addSentence(
+    nonImageFiles,
+    `that cannot be read as ${nonImageFiles.length === 1 ? 'an image' : 'images'}`,
+  )
+  if (heicFiles.length === 1)
+    sentences.push(`${heicFiles[0]} is a HEIC photo, which the lab cannot read; convert it to JPEG`)
+  if (heicFiles.length > 1)
+    sentences.push(
+      `${heicFiles.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${formatNameList(heicFiles)}`,
+    )
+  addSentence(truncatedFiles, 'of which most is missing')
+  addSentence(unlabeledFiles, 'whose class nothing says')
+  addSentence(strayFiles, 'beside the folders of the classes')
+  if (links.length > 0)
+    sentences.push(`Left out links to folders that are there already: ${formatNameList(links)}`)
+  return sentences
 }
 
 /** Returns a sentence about truncated JPEG files that are used nevertheless. */

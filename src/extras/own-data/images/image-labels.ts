@@ -10,8 +10,8 @@
 import {
   compareNames,
   foldName,
+  formatNameList,
   LabError,
-  formatNameList as listed,
   TextError,
   truncateText,
 } from '../../../engine/index.ts'
@@ -61,7 +61,8 @@ export async function findClasses(
   sideFiles: readonly SideFile[],
 ): Promise<FolderOfClasses> {
   const tables = sideFiles.filter(({ file }) => TABLE_FILE.test(file))
-  // What the folders alone give: a single class, or an error. It counts if nothing else has labels.
+  // The folders alone may give a single class or an error. That result is used if nothing else has
+  // labels.
   let folderResult: unknown
   try {
     const foundClasses = findClassesInFolders(imagePaths)
@@ -92,8 +93,10 @@ async function applyWordnetNames(
   if (!wordsFile || !foundClasses.classes.every(({ folder }) => WORDNET_ID.test(folder)))
     return foundClasses
   const lines = (await readSideFile(wordsFile)).split('\n').map((line) => line.split('\t'))
-  const words = new Map(lines.map(([number, synonyms = '']) => [number, synonyms.trim()]))
-  const getSynonyms = ({ folder }: ImageClass) => words.get(folder) || folder
+  const synonymsById = new Map(
+    lines.map(([wordnetId, synonyms = '']) => [wordnetId, synonyms.trim()]),
+  )
+  const getSynonyms = ({ folder }: ImageClass) => synonymsById.get(folder) || folder
   const getFirstSynonym = (imageClass: ImageClass) => getSynonyms(imageClass).split(',')[0]
   const isShared = (imageClass: ImageClass, getName: typeof getSynonyms) =>
     foundClasses.classes.some(
@@ -175,7 +178,7 @@ async function findClassesInTables(
 async function readTableLabels(
   table: SideFile,
   imagePaths: readonly string[],
-  findPositions: (labelHeaderLine: string) => readonly number[],
+  findPositions: (cell: string) => readonly number[],
 ): Promise<TableLabels | null> {
   const lines = (await readSideFile(table)).split('\n')
   const firstImageLine = lines.findIndex((line) =>
@@ -187,11 +190,11 @@ async function readTableLabels(
   const labelHeaderLine = lines
     .slice(0, firstImageLine)
     .findIndex((line) => splitCellsRoughly(line).some(isLabelColumn))
-  const header =
+  const headerIndex =
     labelHeaderLine >= 0
       ? labelHeaderLine
       : lines.findLastIndex((line, i) => i < firstImageLine && line.trim() !== '')
-  const { columns, rows } = await parseSmallTable(lines, header).catch((error: TextError) => {
+  const { columns, rows } = await parseSmallTable(lines, headerIndex).catch((error: TextError) => {
     throw new LabError('dataset', `${table.file} ${error.message}`)
   })
   const imageCountByColumn = columns.map((_, column) =>
@@ -267,7 +270,7 @@ async function readTableLabels(
     labels.set(chosenPositions[0], name.normalize())
     if (splitColumn !== undefined) splits.set(chosenPositions[0], cells[splitColumn])
   }
-  const isCertain = namedLabelColumns.length > 0 || (header < 0 && splitColumn !== undefined)
+  const isCertain = namedLabelColumns.length > 0 || (headerIndex < 0 && splitColumn !== undefined)
   return {
     file: table.file,
     column: isOneHot ? 'with a 1' : columns[labelColumn],
@@ -318,15 +321,18 @@ function createImageLookup(imagePaths: readonly string[]): (cell: string) => rea
  * prefix, and each prefix occurs several times.
  */
 function findClassesInFileNames(imagePaths: readonly string[]): FolderOfClasses | null {
-  const folders = new Map<string, Map<number, string | undefined>>()
+  const prefixesByFolder = new Map<string, Map<number, string | undefined>>()
   for (const [position, imagePath] of imagePaths.entries()) {
     const [, folder, name] = /^(?:(.*)\/)?(.*)$/.exec(imagePath) ?? []
     const [, prefix] = NUMBERED_NAME.exec(name.replace(IMAGE_EXTENSION, '')) ?? []
-    folders.set(folder ?? '', (folders.get(folder ?? '') ?? new Map()).set(position, prefix))
+    prefixesByFolder.set(
+      folder ?? '',
+      (prefixesByFolder.get(folder ?? '') ?? new Map()).set(position, prefix),
+    )
   }
-  const labeledFolders = [...folders].filter(([, names]) => {
+  const labeledFolders = [...prefixesByFolder].filter(([, prefixByPosition]) => {
     const counts = new Map<string | undefined, number>()
-    for (const name of names.values()) counts.set(name, (counts.get(name) ?? 0) + 1)
+    for (const name of prefixByPosition.values()) counts.set(name, (counts.get(name) ?? 0) + 1)
     return (
       counts.size > 1 &&
       [...counts].every(
@@ -340,8 +346,8 @@ function findClassesInFileNames(imagePaths: readonly string[]): FolderOfClasses 
   )
     return null
   const labels = new Map(
-    labeledFolders.flatMap(([, names]) =>
-      [...names].map(([position, name]) => [position, name ?? ''] as const),
+    labeledFolders.flatMap(([, prefixByPosition]) =>
+      [...prefixByPosition].map(([position, name]) => [position, name ?? ''] as const),
     ),
   )
   return groupByLabel(imagePaths, labels, ['The names of the files begin with their classes'])
@@ -356,22 +362,22 @@ function groupByLabel(
   labels: ReadonlyMap<number, string>,
   notes: readonly string[],
 ): FolderOfClasses {
-  const classes = new Map<string, { pictures: number[]; spellings: Map<string, number> }>()
+  const classes = new Map<string, { positions: number[]; spellings: Map<string, number> }>()
   for (const position of imagePaths.keys()) {
     const label = labels.get(position)
     if (label === undefined) continue
     const imageClass = classes.get(foldName(label)) ?? {
-      pictures: [] as number[],
+      positions: [] as number[],
       spellings: new Map<string, number>(),
     }
-    imageClass.pictures.push(position)
+    imageClass.positions.push(position)
     imageClass.spellings.set(label, (imageClass.spellings.get(label) ?? 0) + 1)
     classes.set(foldName(label), imageClass)
   }
   const mergedSpellings = [...classes.values()]
     .filter(({ spellings }) => spellings.size > 1)
     .map(({ spellings }) => [...spellings.keys()].join(' and '))
-  const imageClasses = [...classes.values()].map(({ pictures: positions, spellings }) => {
+  const imageClasses = [...classes.values()].map(({ positions, spellings }) => {
     const [[name]] = [...spellings].sort(([, a], [, b]) => b - a)
     return { name, folder: name, positions }
   })
@@ -385,7 +391,7 @@ function groupByLabel(
       ...notes,
       ...(mergedSpellings.length > 0
         ? [
-            `Took ${listed(mergedSpellings)} for one class${mergedSpellings.length > 1 ? ' each' : ''}`,
+            `Took ${formatNameList(mergedSpellings)} for one class${mergedSpellings.length > 1 ? ' each' : ''}`,
           ]
         : []),
     ],
@@ -402,11 +408,11 @@ async function describeContradictingTable(
   for (const table of tables) {
     const { labels, column, isCertain } =
       (await readTableLabels(table, imagePaths, findPositions).catch(() => null)) ?? {}
-    const isContrary = classes.some(
+    const contradictsFolders = classes.some(
       (imageClass) =>
         new Set(imageClass.positions.flatMap((position) => labels?.get(position) ?? [])).size > 1,
     )
-    if (isCertain && isContrary)
+    if (isCertain && contradictsFolders)
       return `The folders are the classes, and not what the column ${column} of ${table.file} says. To use the table, put all images into one folder`
   }
   return null
@@ -427,17 +433,17 @@ export const splitCellsRoughly = (line: string): string[] =>
 /**
  * Reads a table as any spreadsheet saves it: with commas, semicolons, tabs or bars. Above its
  * header there may be a title, `sep=;` or empty lines.
- * @param header the position of the header in the lines; -1 if the table has none, and its columns
+ * @param headerIndex the position of the header in the lines; -1 if the table has none, and its columns
  * are only numbered
  * @throws TextError if it is no table
  */
 export async function parseSmallTable(
   lines: readonly string[],
-  header: number,
+  headerIndex: number,
 ): Promise<{ columns: string[]; rows: TableRow[] }> {
   // Loaded here, because most pages never read a table. This build works in browsers and in Node.
   const { parse } = await import('csv-parse/browser/esm/sync')
-  const start = Math.max(header, 0)
+  const start = Math.max(headerIndex, 0)
   const delimiter = SEPARATOR.exec(lines[start])?.[0]
   const options = {
     delimiter,
@@ -455,8 +461,10 @@ export async function parseSmallTable(
     }[]
     const allRows = records.map(({ record, info }) => ({ cells: record, line: start + info.lines }))
     const columns =
-      header < 0 ? (allRows[0]?.cells ?? []).map((_, i) => `number ${i + 1}`) : allRows[0].cells
-    const rows = header < 0 ? allRows : allRows.slice(1)
+      headerIndex < 0
+        ? (allRows[0]?.cells ?? []).map((_, i) => `number ${i + 1}`)
+        : allRows[0].cells
+    const rows = headerIndex < 0 ? allRows : allRows.slice(1)
     return { columns, rows: rows.filter(({ cells }) => cells.some((cell) => cell !== '')) }
   } catch (error) {
     throw new TextError(`is no table: ${truncateText((error as Error).message)}`)

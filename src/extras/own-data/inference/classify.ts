@@ -33,14 +33,17 @@ export async function classify(
     const imageBytes = countImageBytes(model.imageShape)
     const count = images.length / imageBytes
     const probabilities = new Float32Array(count * model.classes)
-    for (let first = 0; first < count; first += BATCH_SIZE) {
-      const bytes = images.subarray(first * imageBytes, (first + BATCH_SIZE) * imageBytes)
+    for (let batchStart = 0; batchStart < count; batchStart += BATCH_SIZE) {
+      const bytes = images.subarray(batchStart * imageBytes, (batchStart + BATCH_SIZE) * imageBytes)
       const size = bytes.length / imageBytes
       const batch = {
         images: { bytes, crops: new Int8Array(size * 3), table: normalizationTable },
         labels: new Uint8Array(size),
       }
-      probabilities.set(await runner.logits(parameters, batch, 'evaluation'), first * model.classes)
+      probabilities.set(
+        await runner.logits(parameters, batch, 'evaluation'),
+        batchStart * model.classes,
+      )
     }
     if (model.extras.regression) return probabilities
     for (let image = 0; image < count; image++)

@@ -21,8 +21,8 @@ export interface OpenModel {
 }
 
 /**
- * Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned one needs the
- * packed backbone, once.
+ * Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned model (one
+ * with a `base`) loads the pretrained backbone the first time that it is opened.
  */
 export async function openModelOnCpu(
   trainedModel: TrainedModel,
@@ -37,8 +37,8 @@ export async function openModelOnCpu(
   const model =
     openedModels.get(bareModel) ??
     (packedBackbone ? withBackbone(bareModel, packedBackbone) : bareModel)
-  // Compiled plans are freed with their last runner. This runner stays open, because the next use
-  // usually comes soon.
+  // Compiled kernels are freed with the last runner of their model. An extra runner stays open to
+  // keep them, because the model is usually used again soon.
   if (!openedModels.has(bareModel)) backend.runner(model)
   openedModels.set(bareModel, model)
 

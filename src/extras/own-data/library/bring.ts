@@ -46,7 +46,8 @@ export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
         name,
       ).catch((error: unknown) => {
         const { run } = coordinator.getState()
-        // Another tab has just added it, or a run is under way, for which no class can be added.
+        // The error is harmless if another tab has just added the class, or if a run is under way,
+        // during which no class can be added.
         if (!hasClass(name) && !(run && isActive(run))) throw error
       })
 }
@@ -59,11 +60,11 @@ export const auditOwnData = (
   tab: Tab,
   data: OwnData | null,
   layout: TableLayout | undefined,
-  controls?: OptionNames,
+  optionNames?: OptionNames,
 ): string[] =>
   layout && data?.modality === 'tabular'
     ? [
         ...auditSpellings(getTableSums(tab).tables.tabs, layout),
-        ...auditTable(data.table, layout, controls),
+        ...auditTable(data.table, layout, optionNames),
       ]
     : []

@@ -42,9 +42,10 @@ import { scaleImageAsInVersion5 } from './version-5.ts'
 
 /**
  * The data of one owner. Images are kept unscaled, because their size depends on a run's settings.
- * `given` records the types in which the program passed it, so that predictions can use the same.
+ * `inputFormat` records the types in which the program passed the data, so that predictions can use
+ * the same.
  */
-export type OwnData = { notes: string[]; given?: LibraryInputFormat } & (
+export type OwnData = { notes: string[]; inputFormat?: LibraryInputFormat } & (
   | { modality: 'images'; images: readonly Pixels[]; labels: string[] }
   | { modality: 'text'; passages: Uint8Array }
   | { modality: 'tabular'; table: Table; choice: ColumnChoice }
@@ -65,7 +66,12 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
       notes: [],
     }
   }
-  const { inputs, labels, column = 'label', isNumber } = (data ?? {}) as Data
+  const {
+    inputs,
+    labels,
+    column: labelColumnName = 'label',
+    isNumber: isNumericLabel,
+  } = (data ?? {}) as Data
   if (!Array.isArray(inputs) || inputs.length === 0)
     throw createArgumentError(`${field}.inputs`, inputs, 'an array of images or of rows')
   if (labels?.length !== inputs.length)
@@ -97,7 +103,7 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
       modality: 'images',
       images,
       labels: names,
-      given: inputFormat,
+      inputFormat,
       notes: describeCropping(images),
     }
   }
@@ -112,39 +118,54 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
       unknownColumn.name,
       `the columns ${truncateText(names.join(', '))}`,
     )
-  if (typeof column !== 'string' || truncateName(column) === '' || findColumn(column))
-    throw createArgumentError(`${field}.column`, column, 'a name that no column of the inputs has')
+  if (
+    typeof labelColumnName !== 'string' ||
+    truncateName(labelColumnName) === '' ||
+    findColumn(labelColumnName)
+  )
+    throw createArgumentError(
+      `${field}.column`,
+      labelColumnName,
+      'a name that no column of the inputs has',
+    )
   const {
     columns: [label],
     notes,
-  } = buildLabelColumn(column, labelList, (row) => `${field}.labels[${row}]`, cellOptions, isNumber)
-  // A program has put each column there on purpose, so only its name can make it an identifier.
+  } = buildLabelColumn(
+    labelColumnName,
+    labelList,
+    (row) => `${field}.labels[${row}]`,
+    cellOptions,
+    isNumericLabel,
+  )
+  // A program passes each column on purpose, so a column is dropped as an identifier only if it is
+  // named like one.
   const choice = {
-    label: truncateName(column),
-    isNumber,
+    label: truncateName(labelColumnName),
+    isNumber: isNumericLabel,
     kept: names.filter((name) => isLegacy || !isNamedAsId(name)),
   }
   return {
     modality: 'tabular',
     table: { ...table, name: field, columns: [...table.columns, label] },
     choice,
-    given: inputFormat,
+    inputFormat,
     notes: [...table.notes, ...notes],
   }
 }
 
 /** Labels that are numeric strings count as classes if there are at most this many distinct ones. */
 const MAX_NUMBERED_CLASSES = 10
-/** They also do if each distinct one has this many rows on average. */
+/** Numeric strings also count as classes if each distinct one has this many rows on average. */
 const MIN_ROWS_PER_CLASS = 10
 
 /** Builds the label column. Class names keep their spelling, because `predict` returns them. */
 function buildLabelColumn(
   name: string,
   labels: readonly unknown[],
-  nameField: (row: number) => string,
+  describeRow: (row: number) => string,
   cellOptions: CellOptions,
-  isNumber?: boolean,
+  isNumericLabel?: boolean,
 ) {
   const missing = new Set(cellOptions.missing)
   const presentLabels = labels.map((label) => (missing.has(String(label)) ? null : label))
@@ -154,10 +175,10 @@ function buildLabelColumn(
   if (
     !cellOptions.isLegacy &&
     presentLabels.some((label) => typeof label === 'string') &&
-    (isNumber ?? hasManyDistinctLabels())
+    (isNumericLabel ?? hasManyDistinctLabels())
   ) {
     const { columns, notes } = finishColumns(
-      [fillColumnBuilder(name, presentLabels, nameField, cellOptions)],
+      [fillColumnBuilder(name, presentLabels, describeRow, cellOptions)],
       presentLabels.length,
       ',',
       { controls: libraryOptionNames },
@@ -171,7 +192,7 @@ function buildLabelColumn(
         ],
       }
   }
-  return { columns: [buildTypedColumn(name, presentLabels, nameField)], notes: [] }
+  return { columns: [buildTypedColumn(name, presentLabels, describeRow)], notes: [] }
 }
 
 function parseCellOptions(

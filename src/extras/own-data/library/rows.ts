@@ -38,20 +38,20 @@ export const isImageInput = (input: unknown): input is Pixels =>
 
 /**
  * Builds a table from objects, or from arrays, whose columns are called 0, 1, 2.
- * @param nameField returns how an error message refers to a row
+ * @param describeRow returns how an error message refers to a row
  */
 export function buildTableFromRows(
   rows: readonly unknown[],
-  nameField: (row: number) => string,
+  describeRow: (row: number) => string,
   cellOptions: CellOptions,
 ): Table {
   if (rows.length > MAX_TABLE_ROWS)
-    throw createArgumentError(nameField(MAX_TABLE_ROWS), 'one row more', `${MAX_TABLE_ROWS} rows`)
+    throw createArgumentError(describeRow(MAX_TABLE_ROWS), 'one row more', `${MAX_TABLE_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
     if (typeof cells !== 'object' || cells === null || isImageInput(cells))
       throw createArgumentError(
-        nameField(row),
+        describeRow(row),
         cells,
         'a row: an array of numbers, or an object of cells',
       )
@@ -62,14 +62,14 @@ export function buildTableFromRows(
       cells.length !== rows[0].length
     )
       throw createArgumentError(
-        `${nameField(row)}.length`,
+        `${describeRow(row)}.length`,
         cells.length,
         `${rows[0].length}, as in the first row; NaN or null is a missing cell`,
       )
     for (const name of Object.keys(cells)) names.add(name)
     if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_TABLE_CELLS)
       throw createArgumentError(
-        nameField(row),
+        describeRow(row),
         `${names.size} columns`,
         `${MAX_COLUMNS} columns with the label, and ${MAX_TABLE_CELLS} cells in all`,
       )
@@ -87,7 +87,7 @@ export function buildTableFromRows(
   const builders: ReturnType<typeof createColumnBuilder>[] = []
   for (const name of names) {
     const cells = collectCells(name)
-    const nameCell = (row: number) => `${nameField(row)}[${JSON.stringify(name)}]`
+    const describeCell = (row: number) => `${describeRow(row)}[${JSON.stringify(name)}]`
     const hasStrings = cells.some((cell) => typeof cell === 'string')
     // Words among numbers are a mistake of the program, which `buildTypedColumn` reports.
     const isMixed =
@@ -98,8 +98,8 @@ export function buildTableFromRows(
     const needsParsing =
       hasStrings || findDeclaredType(name, cellOptions) || cellOptions.missing?.length
     if (cellOptions.isLegacy || isMixed || !needsParsing)
-      typedColumns.push(buildTypedColumn(name, cells, nameCell))
-    else builders.push(fillColumnBuilder(name, cells, nameCell, cellOptions))
+      typedColumns.push(buildTypedColumn(name, cells, describeCell))
+    else builders.push(fillColumnBuilder(name, cells, describeCell, cellOptions))
   }
   const { columns, notes } = finishColumns(builders, rows.length, ',', {
     ...cellOptions,
@@ -129,18 +129,18 @@ export function buildTableFromRows(
 export function fillColumnBuilder(
   name: string,
   cells: readonly unknown[],
-  nameField: (row: number) => string,
+  describeRow: (row: number) => string,
   cellOptions: CellOptions,
 ) {
   if (truncateName(name) === '')
-    throw createArgumentError(nameField(0), name, 'a column with a name')
+    throw createArgumentError(describeRow(0), name, 'a column with a name')
   const column = createColumnBuilder(name, { ...cellOptions, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
     const kind = classifyValue(cell)
     if (!kind || (kind !== 'category' && !Number.isFinite(Number(cell))))
       throw createArgumentError(
-        nameField(row),
+        describeRow(row),
         cell,
         'a finite number, a string, a boolean or a Date; null if it is missing',
       )
@@ -169,10 +169,10 @@ const isMissing = (cell: unknown) =>
 export function buildTypedColumn(
   name: string,
   cells: readonly unknown[],
-  nameField: (row: number) => string,
+  describeRow: (row: number) => string,
 ): Column {
   if (truncateName(name) === '')
-    throw createArgumentError(nameField(0), name, 'a column with a name')
+    throw createArgumentError(describeRow(0), name, 'a column with a name')
   const first = cells.find((cell) => !isMissing(cell))
   if (first === undefined) return { name, kind: 'text' }
   const kind = classifyValue(first)
@@ -185,7 +185,7 @@ export function buildTypedColumn(
   )
   if (!kind || invalidIndex >= 0)
     throw createArgumentError(
-      nameField(invalidIndex),
+      describeRow(invalidIndex),
       cells[invalidIndex],
       'finite numbers, words or dates, but only one of these in a column; null if it is missing',
     )

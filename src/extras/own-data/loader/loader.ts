@@ -35,21 +35,21 @@ import { computeExamplesFingerprint } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
 export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
-  const { config, brought, simulation: together } = run
+  const { config, brought: examplesByWorker, simulation } = run
   const load: DataLoader = findUserData(config)
     ? async (request) => ({
-        ...buildWorkerData(request, brought?.[request.worker] ?? undefined),
+        ...buildWorkerData(request, examplesByWorker?.[request.worker] ?? undefined),
         loadWeights: dataAccess.loadBackbone,
       })
     : createDatasetLoader(dataAccess)
   if (!getModality(config).needsBackbone) return { load }
-  const totalImages = brought
-    ? sum(brought.map((examples) => examples?.labels.length ?? 0))
+  const totalImages = examplesByWorker
+    ? sum(examplesByWorker.map((examples) => examples?.labels.length ?? 0))
     : countImagesToEmbed(config)
   const { embed, close } = openEmbedder(run, dataAccess, totalImages)
-  const embedWithProgress = together
+  const embedWithProgress = simulation
     ? addEmbeddingProgress(embed, totalImages, (fraction) =>
-        together.onProgress?.('photos', fraction),
+        simulation.onProgress?.('photos', fraction),
       )
     : embed
   return {
@@ -64,25 +64,28 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
   const identity = examples && checkIdentity(request, examples)
   const format = resolveRawDataFormat(config)
   const { imageShape, layout } = format
-  const classes = format.classNames.length
-  const counts = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
-    new Array<number>(classes).fill(0),
+  const classCount = format.classNames.length
+  const classCountsByWorker = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
+    new Array<number>(classCount).fill(0),
   )
   const { shard, test } = splitExamples(examples, config, worker)
-  if (examples) counts[worker] = countExamplesByClass(examples.labels, classes)
+  if (examples) classCountsByWorker[worker] = countExamplesByClass(examples.labels, classCount)
   return withFeatureSkew(config, worker, {
     imageShape,
-    classes,
+    classes: classCount,
     table: buildNormalizationTable(format),
     shard,
     shardSize: Math.floor(config.trainImages / config.workers),
     test,
     hasOwnTestSet: true,
     ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
-    counts,
+    counts: classCountsByWorker,
     checksum: computeJsonChecksum(layout ?? config.classNames),
     identity,
-    shown: findUserData(config)?.isShown ? undefined : null,
+    /**
+     * The examples that the page may display: undefined for the shard itself, and null for none.
+     */
+    shown: findUserData(config)?.showsExamples ? undefined : null,
   })
 }
 

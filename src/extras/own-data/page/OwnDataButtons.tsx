@@ -8,7 +8,7 @@ import { entryTexts } from './entry-texts.ts'
 /**
  * The buttons that open the screens for the user's own images, tables and texts, and for the
  * language model of speeches. They are hidden during a lesson. In a room that another tab has
- * locked, they lead only to what that tab has begun.
+ * locked, only the buttons for the activities that it has begun are shown.
  */
 export function OwnDataButtons() {
   const isShown = useLab(({ lesson, composing }) => !lesson && !composing)

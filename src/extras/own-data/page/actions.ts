@@ -25,7 +25,10 @@ const createDataActions = ({ tab, launch, start }: LabActions) => ({
   removeClass: (key: string) => logErrors(() => removeClass(tab.coordinator, key)),
   chooseColumns: (choice: ColumnChoice) => logErrors(() => chooseColumns(tab.coordinator, choice)),
 
-  /** Starts a run with the default settings for tables. */
+  /**
+   * Starts a run with the default settings for tables. Its kind is `agreed`, because the tabs have
+   * just agreed on the columns.
+   */
   learnFromTables: (options: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
     logAndRethrow(async () => {
       const { isSimulated } = useNextTables.getState()

@@ -27,7 +27,7 @@ export function connectOwnData({ tab, createBackgroundRun }: Session): void {
     text: receiveLanguageModel,
     tabular: receiveTableModel,
   }
-  getModelRelay(tab).listen((trained) =>
-    receiverByModality[getModelModality(trained).id](trained as TableModel),
+  getModelRelay(tab).listen((trainedModel) =>
+    receiverByModality[getModelModality(trainedModel).id](trainedModel as TableModel),
   )
 }

@@ -121,6 +121,7 @@ export const ownDataPage: PageExtra = {
     },
   ],
   parts: {
+    /** the buttons on the start page */
     doors: {
       Content: () => (
         <StartPageButton
@@ -131,7 +132,8 @@ export const ownDataPage: PageExtra = {
       ),
     },
     belowForm: { Content: OwnDataButtons },
-    // Own images have their embeddings already.
+    // The embedding time is not shown for the user's own images, which are embedded in the
+    // background.
     runLength: {
       Content: EmbeddingTime,
       when: (_, { config }) => getModality(config).needsBackbone && !findUserData(config),
@@ -189,7 +191,7 @@ export const ownDataPage: PageExtra = {
       (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
     void waitForState(isOwnDataInUse).then(connect)
     if (isEmbedded) return
-    // A latecomer may be sent the model of a run that it has not seen.
+    // A tab that joins late may be sent the model of a run that it has not seen.
     getModelRelay(session.tab).listen(() => void connect())
     void hasStoredData().then((isStored) => (isStored ? connect() : undefined))
     // The card for adding texts is among the views, so they must be visible.

@@ -44,12 +44,12 @@ export const jobs = {
         await readTable(file, file.name, { ...options, onProgress }).finally(() => lastReport),
       )
     }
-    const cells = tables.flatMap(({ columns }) =>
+    const cellArrays = tables.flatMap(({ columns }) =>
       columns.flatMap((column) =>
         column.kind === 'text' ? [] : [column.kind === 'category' ? column.codes : column.values],
       ),
     )
-    return transfer(tables, [...new Set(cells.map(({ buffer }) => buffer))])
+    return transfer(tables, [...new Set(cellArrays.map(({ buffer }) => buffer))])
   },
 
   /**
@@ -77,14 +77,20 @@ export const jobs = {
    * there is one and the text was completed.
    */
   async write(
-    { trained, beginning, maxCharacters, secret, ...options }: GenerationRequest,
+    {
+      trained: trainedModel,
+      beginning: prompt,
+      maxCharacters,
+      secret: canary,
+      ...options
+    }: GenerationRequest,
     onWord: (word: string) => boolean | Promise<boolean>,
   ) {
     for await (const word of groupIntoWords(
-      continueText(trained, beginning, options),
+      continueText(trainedModel, prompt, options),
       maxCharacters,
     ))
       if (!(await onWord(word))) return null
-    return secret ? measureExposure(trained, secret) : null
+    return canary ? measureExposure(trainedModel, canary) : null
   },
 }

@@ -44,11 +44,11 @@ const handlers: Readonly<Record<UserData['presenceField'], ModalityHandler>> = {
   pictures: {
     buildExamples: buildOwnImageExamples,
     buildOwnerShards(config) {
-      const friends = buildFriendShards(useLab.getState().room, config)
-      // Friends have their own images, so those of this tab are not divided. If it has too few to
-      // be a worker, the slice leaves it out.
-      return friends.length > 0 && config.workers <= friends.length + 1
-        ? [buildOwnImageExamples(config), ...friends].slice(-config.workers)
+      const friendShards = buildFriendShards(useLab.getState().room, config)
+      // Friends have their own images, so this tab's images stay one shard. If this tab has too few
+      // to be a worker, the run has one worker less, and the slice drops its shard.
+      return friendShards.length > 0 && config.workers <= friendShards.length + 1
+        ? [buildOwnImageExamples(config), ...friendShards].slice(-config.workers)
         : null
     },
   },
@@ -60,7 +60,7 @@ const handlers: Readonly<Record<UserData['presenceField'], ModalityHandler>> = {
   passages: { buildExamples: buildOwnTextExamples, buildOwnerShards: () => null },
 }
 
-const getHandler = (config: RunConfig) => handlers[getModality(config).user.presenceField]
+const getHandler = (config: RunConfig) => handlers[getModality(config).userData.presenceField]
 
 /** Returns this tab's examples for a run with own data: its images, its texts or its rows. */
 export const buildTabExamples = (config: RunConfig): Examples =>
@@ -89,7 +89,7 @@ export function buildSimulatedShards(config: RunConfig): Examples[] | undefined 
 
 function listImageOwners({ classNames }: RunConfig): Uint32Array | undefined {
   const names = listLabeledImages(classNames).map(({ bytes }) => ownerByImage.get(bytes))
-  const indexByName = new Map([...new Set(names)].map((name, number) => [name, number]))
+  const indexByName = new Map([...new Set(names)].map((name, index) => [name, index]))
   return indexByName.size > 1
     ? Uint32Array.from(names, (name) => indexByName.get(name) ?? 0)
     : undefined

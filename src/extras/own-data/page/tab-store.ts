@@ -90,7 +90,7 @@ export class TabStore<Value extends object> {
       await this.replace(value)
       this.hasFailed = false
     } catch (error) {
-      // Where the browser blocks site data, the page has said so at its start.
+      // If the browser blocks all storage, the page has already told the user at its start.
       if (!this.hasFailed && canStoreData())
         addToLog(
           'warning',
@@ -131,8 +131,8 @@ export const storeNames = {
 }
 
 /**
- * Whether this tab has stored any data for a reload. As `get`, it deletes what closed tabs stored
- * long ago.
+ * Whether this tab has stored any data for a reload. Like `TabStore.get`, it also deletes what
+ * closed tabs stored long ago.
  */
 export async function hasStoredData(): Promise<boolean> {
   const values = await Promise.all(

@@ -56,11 +56,8 @@ export async function openEngineLoop(
       return (await import('./jax-loop.ts')).createJaxLoop('wasm', model, normalizedBatch)
     default: {
       const backend = await openBackend(await chooseBackend(getEngineBackend(engine)))
-      return createTrainingLoop(
-        backend,
-        model,
-        engine === getEngineBackend(engine) ? batch : normalizedBatch,
-      )
+      const isOwnEngine = engine === getEngineBackend(engine)
+      return createTrainingLoop(backend, model, isOwnEngine ? batch : normalizedBatch)
     }
   }
 }
@@ -114,6 +111,7 @@ export function createBenchPort(): BenchPort {
 
   return {
     async open(engine, model, batch) {
+      // In a page, the time counts from the page's start, at which `performance.now()` is 0.
       const startedAtMs = typeof location === 'undefined' ? performance.now() : 0
       const { adapter } = await chooseBackend(getEngineBackend(engine))
       bytesBefore = readGpuMeter().bytes

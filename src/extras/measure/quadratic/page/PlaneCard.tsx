@@ -25,15 +25,15 @@ import type { ShownCurve } from './use-curves.ts'
 interface Props {
   problem: QuadraticProblem
   /** The experiment's values of k, in ascending order. The user chooses which one is drawn. */
-  k: number[]
+  kValues: number[]
   shownCurves: ShownCurve[]
 }
 
-export function PlaneCard({ problem, k, shownCurves }: Props) {
+export function PlaneCard({ problem, kValues, shownCurves }: Props) {
   const [view, setView] = useState<PlaneView>('whole')
   const [selectedK, setSelectedK] = useState<number | null>(null)
   const { ref, width, height } = useElementSize()
-  const drawnK = selectedK !== null && k.includes(selectedK) ? selectedK : k[0]
+  const drawnK = selectedK !== null && kValues.includes(selectedK) ? selectedK : kValues[0]
   const curves = shownCurves.filter(({ curve }) => curve.k === null || curve.k === drawnK)
   return (
     <Card
@@ -43,10 +43,10 @@ export function PlaneCard({ problem, k, shownCurves }: Props) {
       className="plane-card"
       legend={
         <Group gap={6}>
-          {k.length > 1 && (
+          {kValues.length > 1 && (
             <Choice
               label={texts.drawnK}
-              options={Object.fromEntries(k.map((value) => [value, `k = ${value}`]))}
+              options={Object.fromEntries(kValues.map((value) => [value, `k = ${value}`]))}
               value={String(drawnK)}
               onChange={(value) => setSelectedK(Number(value))}
             />

@@ -39,7 +39,7 @@ export function QuadraticApp() {
   const { shownCurves, isBusy } = useCurves(experiment)
   const preset = quadraticPresets.find((name) => name === fieldTexts.preset) ?? 'plane'
   const shownExperiment = shownCurves[0]?.experiment
-  const k = experiment?.k ?? shownExperiment?.k ?? []
+  const kValues = experiment?.k ?? shownExperiment?.k ?? []
   const problem = useMemo(() => createQuadraticProblem('plane', 0), [])
   return (
     <Page title={texts.title} subtitle={texts.subtitle} className="quadratic" wide>
@@ -64,10 +64,10 @@ export function QuadraticApp() {
         </div>
         <SectionBoundary name={texts.results} resetKeys={[shownCurves]}>
           <div className="plots" data-busy={isBusy || undefined}>
-            {preset === 'plane' && k.length > 0 && (
-              <PlaneCard problem={problem} k={k} shownCurves={shownCurves} />
+            {preset === 'plane' && kValues.length > 0 && (
+              <PlaneCard problem={problem} kValues={kValues} shownCurves={shownCurves} />
             )}
-            {k.map((value) => (
+            {kValues.map((value) => (
               <DistanceCard key={value} k={value} shownCurves={shownCurves} />
             ))}
           </div>

@@ -96,6 +96,7 @@ export function Settings({ fieldTexts, preset, issues, onChange }: Props) {
           </div>
           <div>
             {renderTextField('learningRate')}
+            {/* The slider is logarithmic: its value is the exponent of ten. */}
             <Slider
               min={-4}
               max={-1}

@@ -22,7 +22,7 @@ export interface ClassOrder {
    * Lists of class names. Without `folders`, classes with exactly the names of one of these lists
    * take its order. Otherwise they are sorted by name.
    */
-  lists: readonly (readonly string[])[]
+  preferredOrders: readonly (readonly string[])[]
   /**
    * Whether the resumed run is from a release up to 2026-12-21, which sorted folders by character
    * code: 1, 10, 2, and Dog, cat.
@@ -33,10 +33,10 @@ export interface ClassOrder {
 /** @param classNamesSetting the user's value of the setting `classNames` */
 export async function readClassOrder(
   classNamesSetting: unknown,
-  { resumedRun: run, parentModel: trained }: RunStart,
+  { resumedRun, parentModel }: RunStart,
 ): Promise<ClassOrder> {
-  const csvText = run?.folder
-    ? await readFile(path.join(run.folder, CLASSES_FILE), 'utf8').catch(() => null)
+  const csvText = resumedRun?.folder
+    ? await readFile(path.join(resumedRun.folder, CLASSES_FILE), 'utf8').catch(() => null)
     : null
   const folders =
     csvText === null
@@ -47,8 +47,8 @@ export async function readClassOrder(
     : splitNames(String(classNamesSetting ?? ''))
   return {
     folders,
-    lists: [names, trained?.classNames ?? []],
-    isLegacyRun: run !== undefined && folders === null,
+    preferredOrders: [names, parentModel?.classNames ?? []],
+    isLegacyRun: resumedRun !== undefined && folders === null,
   }
 }
 
@@ -56,14 +56,15 @@ export async function readClassOrder(
 export function sortClasses(
   location: string,
   classes: readonly ImageClass[],
-  { folders, lists, isLegacyRun }: ClassOrder,
+  { folders, preferredOrders, isLegacyRun }: ClassOrder,
 ): ImageClass[] {
-  for (const list of folders ? [folders] : lists) {
+  for (const order of folders ? [folders] : preferredOrders) {
     const findIndex = ({ name, folder }: ImageClass) =>
-      list.includes(folder) ? list.indexOf(folder) : list.indexOf(name)
+      order.includes(folder) ? order.indexOf(folder) : order.indexOf(name)
     const indices = new Set(classes.map(findIndex))
-    if (indices.size === list.length && indices.size === classes.length && !indices.has(-1))
-      return classes.toSorted((a, b) => findIndex(a) - findIndex(b))
+    const matchesAllClasses =
+      indices.size === order.length && indices.size === classes.length && !indices.has(-1)
+    if (matchesAllClasses) return classes.toSorted((a, b) => findIndex(a) - findIndex(b))
   }
   if (folders)
     throw new LabError(
@@ -79,12 +80,11 @@ export function describeClasses(
   names: readonly string[],
 ): string {
   const areRenamed = classes.some(({ folder }, i) => folder !== names[i])
-  const listedClasses = classes
-    .slice(0, MAX_LISTED_CLASSES)
-    .map(
-      ({ folder }, i) =>
-        `${joinNames([names[i]])}${areRenamed ? ` (${hasFolders ? 'folder ' : ''}${folder})` : ''}`,
-    )
+  const listedClasses = classes.slice(0, MAX_LISTED_CLASSES).map(({ folder }, i) => {
+    const quotedName = joinNames([names[i]])
+    if (!areRenamed) return quotedName
+    return `${quotedName} (${hasFolders ? 'folder ' : ''}${folder})`
+  })
   const omittedCount = classes.length - listedClasses.length
   const suffix =
     omittedCount > 0

@@ -14,6 +14,7 @@ const CHUNK_SIZE = 500
 /**
  * Reads images at the input size of the pretrained backbone, and resolves with their embeddings.
  * The embeddings of unreadable files are meaningless.
+ * @param isLegacy whether to scale images as `pipelineVersion` 5 does
  */
 export async function embedImageFiles(
   files: readonly ImageSource[],
@@ -25,14 +26,14 @@ export async function embedImageFiles(
   const { embed, close } = openEmbedder(options, createLocalDataAccess(options), files.length)
   try {
     const embeddings = new Uint8Array(files.length * width)
-    for (let first = 0; first < files.length; first += CHUNK_SIZE) {
-      const chunk = files.slice(first, first + CHUNK_SIZE)
+    for (let chunkStart = 0; chunkStart < files.length; chunkStart += CHUNK_SIZE) {
+      const chunk = files.slice(chunkStart, chunkStart + CHUNK_SIZE)
       const { images } = await decodeImageFiles(chunk, input.imageShape, undefined, isLegacy)
       embeddings.set(
         await embed(images, input.imageShape, (fraction) =>
-          onProgress?.(first + Math.round(fraction * chunk.length)),
+          onProgress?.(chunkStart + Math.round(fraction * chunk.length)),
         ),
-        first * width,
+        chunkStart * width,
       )
     }
     return embeddings

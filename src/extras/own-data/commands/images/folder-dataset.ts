@@ -1,7 +1,9 @@
 /*
  * Handles `--dataset folder:PATH`: lists the images, derives settings from them, and returns a data
  * source that decodes them when the run starts. An owner is a federated client, whose images stay
- * together on one worker.
+ * together on one worker. A packed file, such as .npz, holds many images. A position is an index
+ * into the list of all images. If the files come with a train/test split, `split.uses` says which
+ * of the two each image is for.
  */
 
 import path from 'node:path'
@@ -49,17 +51,20 @@ import type { ImageListing } from './image-listing.ts'
 import type { Owner } from './owners.ts'
 import { decodeImageFiles } from './read-images.ts'
 
-const FOLDER_PREFIX = modalities.images.user.prefix
+const FOLDER_PREFIX = modalities.images.userData.pathPrefix
 /** Node 20 cannot allocate a longer array. */
 const MAX_SCALED_BYTES = 2 ** 32
 
 /** The files that --dataset names, and what follows from them for the run. */
 export interface UserFiles {
   source: UserDataSource
-  /** the settings that follow from the files even beside --config, such as the class names */
+  /**
+   * the settings that follow from the files, such as the class names; they apply even if --config
+   * is given
+   */
   derivedSettings: SettingValues
   /** Returns sentences about the trained model. */
-  describeModel?(trained: TrainedModel, prepared: PreparedRun): Promise<string[]>
+  describeModel?(parentModel: TrainedModel, prepared: PreparedRun): Promise<string[]>
   /** Returns additional files for the run's folder, by name. */
   buildRunFiles?(config: RunConfig): Record<string, string>
 }
@@ -95,25 +100,27 @@ export async function openFolderDataset(
     flags,
     runStart.resumedRun?.checkpoint.config,
   )
-  const isIndexed = givenSettings.partition === 'own-indices'
-  const order = await readClassOrder(givenSettings.classNames, runStart)
+  const hasOwnIndices = givenSettings.partition === 'own-indices'
+  const classOrder = await readClassOrder(givenSettings.classNames, runStart)
   const listing = await listImageFolder(
     dataset.slice(FOLDER_PREFIX.length),
     {
-      table: flags.owners as string | undefined,
+      ownersFlag: flags.owners as string | undefined,
       isPartitionedByOwner: givenSettings.partition === 'owners',
-      isIndexed,
+      hasOwnIndices,
     },
-    order,
+    classOrder,
   )
   const { classes, files } = listing
   // Packed files with owners default to the partition `owners`. Another one is allowed, because
   // LEAF has thousands of owners, and its data is also used without them.
-  const ownersPartition = listing.isPacked &&
+  const defaultPartitionSetting = listing.isPacked &&
     listing.owners &&
     givenSettings.partition === undefined && { partition: 'owners' }
-  const isPartitionedByOwner = Boolean(ownersPartition) || givenSettings.partition === 'owners'
-  const owners = isIndexed || (listing.isPacked && !isPartitionedByOwner) ? null : listing.owners
+  const isPartitionedByOwner =
+    Boolean(defaultPartitionSetting) || givenSettings.partition === 'owners'
+  const owners =
+    hasOwnIndices || (listing.isPacked && !isPartitionedByOwner) ? null : listing.owners
   if (
     owners &&
     !isPartitionedByOwner &&
@@ -129,7 +136,7 @@ export async function openFolderDataset(
     getRunBehavior({
       pipelineVersion: Number(givenSettings.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION),
     }).keepsGivenSplit
-  const count = hasTestSet ? split.trainCount : files.length
+  const trainCount = hasTestSet ? split.trainCount : files.length
   if (!isPartitionedByOwner) checkOwnerSizes(owners ?? [])
   // A data set may have other owners for its test set.
   const trainingOwners =
@@ -156,15 +163,17 @@ export async function openFolderDataset(
       unreadable.has(i) ? [] : [images.subarray(i * imageBytes, (i + 1) * imageBytes)],
     )
   }
-  const { parentModel: trained } = runStart
+  const { parentModel } = runStart
   const { takesFormatFromModel } = getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION))
+  // A model without a `kind` is one of images. A run that starts from it takes over its image
+  // format.
   const modelSettings =
-    trained && !trained.kind && takesFormatFromModel && toOwnImageSettings(trained)
+    parentModel && !parentModel.kind && takesFormatFromModel && toOwnImageSettings(parentModel)
   return {
     source: {
       modality: 'images',
       classNames,
-      count,
+      count: trainCount,
       hasTestSet,
       ownerCount: trainingOwners?.length ?? 0,
       notes,
@@ -172,11 +181,11 @@ export async function openFolderDataset(
       sample,
     },
     derivedSettings: {
-      ...ownersPartition,
+      ...defaultPartitionSetting,
       ...modelSettings,
       classNames,
       workers,
-      trainImages: countEpochExamples(count, workers, readNumber('batchSize'), hasTestSet),
+      trainImages: countEpochExamples(trainCount, workers, readNumber('batchSize'), hasTestSet),
     },
     buildRunFiles: ({ classNames }) => ({ [CLASSES_FILE]: formatClassesCsv(classes, classNames) }),
   }
@@ -227,19 +236,19 @@ async function loadListedImages(
     addNote(
       `The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`,
     )
-  const count = files.length.toLocaleString('en-US')
+  const countText = files.length.toLocaleString('en-US')
   const reportProgress = (doneCount: number) =>
     progress.update(
       'reading images',
       doneCount / files.length,
-      `${doneCount.toLocaleString('en-US')} of ${count}`,
+      `${doneCount.toLocaleString('en-US')} of ${countText}`,
     )
   const { imageShape } = resolveOwnImageFormat(config)
   const bytes = files.length * countImageBytes(imageShape)
   if (bytes > MAX_SCALED_BYTES)
     throw new LabError(
       'dataset',
-      `${count} images of ${imageShape.join(' x ')} take ${bytes} bytes; allowed: ${MAX_SCALED_BYTES}. Take a smaller --image-size`,
+      `${countText} images of ${imageShape.join(' x ')} take ${bytes} bytes; allowed: ${MAX_SCALED_BYTES}. Take a smaller --image-size`,
     )
   const { images, unreadable, truncatedPositions, sizes, grayedCount } = await decodeImageFiles(
     sources,
@@ -261,7 +270,10 @@ async function loadListedImages(
       )
     : undefined
   const unreadableFiles = [...unreadable].map(
-    ([position, why]): LeftOutFile => ({ file: path.posix.join(base, files[position]), why }),
+    ([position, reason]): LeftOutFile => ({
+      file: path.posix.join(base, files[position]),
+      reason,
+    }),
   )
   for (const line of describeLeftOutFiles([...leftOut, ...unreadableFiles])) addNote(line)
 
@@ -272,9 +284,10 @@ async function loadListedImages(
       ),
     )
 
+  // `Examples` keeps embeddings in its field `rows`.
   const allExamples = { images, labels, ...(embeddings && { rows: embeddings }) }
-  const isRead = (position: number) => !unreadable.has(position)
-  const readablePositions = [...files.keys()].filter(isRead)
+  const isReadable = (position: number) => !unreadable.has(position)
+  const readablePositions = [...files.keys()].filter(isReadable)
   const readableExamples =
     unreadable.size === 0 ? allExamples : selectExamples(allExamples, readablePositions)
   const emptyClass = classNames.find((_, label) => !readableExamples.labels.includes(label))
@@ -310,7 +323,7 @@ async function loadListedImages(
   }
   const readableOwners = owners.map(({ name, positions }) => ({
     name,
-    positions: positions.filter(isRead),
+    positions: positions.filter(isReadable),
   }))
   checkOwnerSizes(
     readableOwners.map(({ name, positions }) => ({
@@ -329,11 +342,11 @@ async function loadListedImages(
 function checkOwnerSizes(owners: readonly Owner[]): void {
   const smallOwner = owners.find(({ positions }) => positions.length < MIN_EXAMPLES)
   if (!smallOwner) return
-  const count =
+  const countText =
     smallOwner.positions.length === 1 ? '1 image' : `${smallOwner.positions.length || 'no'} images`
   const otherNames = owners.flatMap(({ name }) => (name === smallOwner.name ? [] : [name]))
   throw new LabError(
     'dataset',
-    `${truncateText(smallOwner.name)} has ${count} that the lab can read; each owner needs at least ${MIN_EXAMPLES}${didYouMean(smallOwner.name, otherNames)}`,
+    `${truncateText(smallOwner.name)} has ${countText} that the lab can read; each owner needs at least ${MIN_EXAMPLES}${didYouMean(smallOwner.name, otherNames)}`,
   )
 }

@@ -46,7 +46,7 @@ interface OwnerOptions {
   /**
    * the value of --owners: the path of a table of owners, or the name of a column in packed files
    */
-  table?: string
+  ownersFlag?: string
   /**
    * Whether the partition is `owners`, which distributes the owners over the workers. Then, without
    * a table, each owner has a folder. With other partitions, each owner is one worker.
@@ -56,7 +56,7 @@ interface OwnerOptions {
    * Whether the partition is `own-indices`. Owners are then not needed, but may still have a folder
    * each.
    */
-  isIndexed: boolean
+  hasOwnIndices: boolean
 }
 
 /**
@@ -65,8 +65,8 @@ interface OwnerOptions {
  */
 export async function listImageFolder(
   folder: string,
-  { table: ownersFlag, isPartitionedByOwner, isIndexed }: OwnerOptions,
-  order: ClassOrder,
+  { ownersFlag, isPartitionedByOwner, hasOwnIndices }: OwnerOptions,
+  classOrder: ClassOrder,
 ): Promise<ImageListing> {
   const throwUnreadable = (error: Error) => {
     throw error instanceof LabError
@@ -78,7 +78,7 @@ export async function listImageFolder(
     path: file,
     content: await openRangeReader(path.join(directory, file)),
   })
-  const isPackedIn = (directory: string, file: string) =>
+  const isPackedFile = (directory: string, file: string) =>
     openFile(directory, file).then(isPackedImageFile).catch(throwUnreadable)
   const listPackedFiles = async (
     directory: string,
@@ -91,14 +91,14 @@ export async function listImageFolder(
         folder,
         files,
         { ownersColumn: ownersFlag, areFilesOwners: isPartitionedByOwner },
-        order,
+        classOrder,
       )),
       leftOut,
     }
   }
   const parentDirectory = path.dirname(folder)
   const name = path.basename(folder)
-  if (isFile && (await isPackedIn(parentDirectory, name)))
+  if (isFile && (await isPackedFile(parentDirectory, name)))
     return listPackedFiles(parentDirectory, [name], [])
   const directory = isFile ? await unpackToTemporaryFolder(folder).catch(throwUnreadable) : folder
   const fileList = await listFiles(directory).catch(throwUnreadable)
@@ -110,18 +110,18 @@ export async function listImageFolder(
   const classSearch = hasOwnerFolders
     ? Promise.resolve(findClassesInOwnerFolders(images))
     : findClasses(images, await listSideFiles(folder, directory, otherFiles)).catch(
-        (error) => (isIndexed && findClassesInOwnerFolders(images)) || Promise.reject(error),
+        (error) => (hasOwnIndices && findClassesInOwnerFolders(images)) || Promise.reject(error),
       )
-  // Packed files are used only if the single images are not a data set, like the figures of a
-  // README.
+  // Packed files are used only if the single images have fewer than two classes. Those images are
+  // then no data set, but perhaps the figures of a README.
   if (((await classSearch.catch(() => null))?.classes.length ?? 0) < 2) {
     const packedFiles = new Set<string>()
-    for (const file of otherFiles) if (await isPackedIn(directory, file)) packedFiles.add(file)
+    for (const file of otherFiles) if (await isPackedFile(directory, file)) packedFiles.add(file)
     const unusedFiles = [
       ...otherFiles
         .filter((file) => !packedFiles.has(file))
-        .map((file): LeftOutFile => ({ file, why: 'no image' })),
-      ...images.map((file): LeftOutFile => ({ file, why: 'no label' })),
+        .map((file): LeftOutFile => ({ file, reason: 'no image' })),
+      ...images.map((file): LeftOutFile => ({ file, reason: 'no label' })),
     ]
     if (packedFiles.size > 0)
       return listPackedFiles(directory, [...packedFiles], [...fileList.leftOut, ...unusedFiles])
@@ -133,7 +133,7 @@ export async function listImageFolder(
       `${folder} does not say who owns which image; expected a folder for each owner, with one subfolder for each class, or the table ${OWNERS_FILE}`,
     )
   const { base, hasFolders, unclassifiedPositions, labelFiles = [] } = foundClasses
-  const classes = sortClasses(folder, foundClasses.classes, order)
+  const classes = sortClasses(folder, foundClasses.classes, classOrder)
   const classNames = classes.map(({ name }) => name)
   checkClasses(folder, classNames, images)
 
@@ -146,7 +146,7 @@ export async function listImageFolder(
     [base, '']
       .map((part) => path.posix.join(part, OWNERS_FILE))
       .find((file) => otherFiles.includes(file))
-  const maxOwners = isPartitionedByOwner || isIndexed ? files.length : MAX_WORKERS
+  const maxOwners = isPartitionedByOwner || hasOwnIndices ? files.length : MAX_WORKERS
   let listedOwners: Owner[] | null = null
   if (hasOwnerFolders) listedOwners = findOwnersByFolder(files)
   else if (ownersTable)
@@ -158,11 +158,11 @@ export async function listImageFolder(
   const classNameClash = describeNameClash(classNames)
   // A resumed legacy run must keep its workers, so owners with similar names are not merged in it.
   const ownerNameClash = describeNameClash(
-    order.isLegacyRun ? (listedOwners?.map(({ name }) => name) ?? []) : [],
+    classOrder.isLegacyRun ? (listedOwners?.map(({ name }) => name) ?? []) : [],
     'owners',
   )
   const { owners, notes } =
-    listedOwners && !order.isLegacyRun
+    listedOwners && !classOrder.isLegacyRun
       ? mergeSimilarOwners(listedOwners)
       : { owners: listedOwners, notes: [] }
   return {
@@ -180,12 +180,12 @@ export async function listImageFolder(
     leftOut: [
       ...fileList.leftOut,
       ...otherFiles.flatMap((file): LeftOutFile[] =>
-        file === ownersTable || labelFiles.includes(file) ? [] : [{ file, why: 'no image' }],
+        file === ownersTable || labelFiles.includes(file) ? [] : [{ file, reason: 'no image' }],
       ),
       ...unclassifiedPositions.map(
         (position): LeftOutFile => ({
           file: images[position],
-          why: hasFolders ? 'no class' : 'no label',
+          reason: hasFolders ? 'no class' : 'no label',
         }),
       ),
     ],
@@ -259,8 +259,8 @@ async function unpackToTemporaryFolder(zip: string): Promise<string> {
 }
 
 /**
- * Without a listener, Ctrl-C would end the process at once, without the event that removes the
- * unpacked files.
+ * Makes Ctrl-C exit in the regular way. Without a listener, it would end the process without the
+ * `exit` event, which removes the unpacked files.
  */
 function exitOnInterrupt(): void {
   const exitCodes = { SIGINT: 130, SIGTERM: 143 }

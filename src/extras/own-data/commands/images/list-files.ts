@@ -34,16 +34,15 @@ export async function listFiles(root: string): Promise<ListedFiles> {
 
   const readFolder = async (folder: string) => {
     const realPath = await realpath(path.join(root, folder))
-    // A link to a folder that contains this one would add everything beside it.
-    if (
-      visitedPaths.has(realPath) ||
-      (folder !== '' && `${realRoot}${path.sep}`.startsWith(`${realPath}${path.sep}`))
-    )
-      return leftOut.push({ file: folder, why: 'linked twice' })
+    // A link to a folder above the root would add everything beside the root.
+    const containsRoot =
+      folder !== '' && `${realRoot}${path.sep}`.startsWith(`${realPath}${path.sep}`)
+    if (visitedPaths.has(realPath) || containsRoot)
+      return leftOut.push({ file: folder, reason: 'linked twice' })
     visitedPaths.add(realPath)
     for (const entry of await readdir(realPath, { withFileTypes: true })) {
       const name = folder === '' ? entry.name : `${folder}/${entry.name}`
-      if (isSystemFile(entry.name)) leftOut.push({ file: name, why: 'no image' })
+      if (isSystemFile(entry.name)) leftOut.push({ file: name, reason: 'no image' })
       else if (entry.isDirectory()) folders.push(name)
       else if (entry.isSymbolicLink()) links.push(name)
       else if (entry.isFile()) files.push(name)
@@ -58,7 +57,7 @@ export async function listFiles(root: string): Promise<ListedFiles> {
     const target = await stat(path.join(root, link)).catch(() => null)
     if (target?.isDirectory()) folders.push(link)
     else if (target?.isFile()) files.push(link)
-    else leftOut.push({ file: link, why: 'no image' })
+    else leftOut.push({ file: link, reason: 'no image' })
   }
 
   while (folders.length + links.length > 0) {

@@ -57,14 +57,16 @@ const EXPECTED = 'expected a table with the columns file and owner, saved as CSV
  * @throws LabError `dataset` naming the line that is wrong
  */
 export async function readOwners(
-  table: string,
+  tablePath: string,
   files: readonly string[],
   maxOwners: number,
 ): Promise<Owner[]> {
   try {
-    return assignOwners(await parseOwnerEntries(await readTextFile(table)), files, maxOwners)
+    return assignOwners(await parseOwnerEntries(await readTextFile(tablePath)), files, maxOwners)
   } catch (error) {
-    throw error instanceof TextError ? new LabError('dataset', `${table} ${error.message}`) : error
+    throw error instanceof TextError
+      ? new LabError('dataset', `${tablePath} ${error.message}`)
+      : error
   }
 }
 
@@ -121,16 +123,16 @@ function findPathPrefix(file: string, isKnownFile: (file: string) => boolean): s
 
 async function parseOwnerEntries(text: string): Promise<OwnerEntry[]> {
   const lines = text.split('\n')
-  const header = lines.findIndex((line) =>
+  const headerIndex = lines.findIndex((line) =>
     HEADER.every((name) => splitCellsRoughly(line).map(normalizeColumnName).includes(name)),
   )
-  if (header < 0)
+  if (headerIndex < 0)
     throw new TextError(
       text.trim() === ''
         ? `is empty; ${EXPECTED}`
         : `has no line with the names of its columns; ${EXPECTED}`,
     )
-  const { columns, rows } = await parseSmallTable(lines, header)
+  const { columns, rows } = await parseSmallTable(lines, headerIndex)
   const [fileColumn, ownerColumn] = HEADER.map((name) =>
     columns.map(normalizeColumnName).indexOf(name),
   )

@@ -15,7 +15,7 @@ export interface DecodedImages {
   /** bytes, [files, height, width, channels]; 0 for unreadable files */
   images: Uint8Array
   /** why files could not be read, by their position */
-  unreadable: Map<number, LeftOutFile['why']>
+  unreadable: Map<number, LeftOutFile['reason']>
   /** positions of JPEG files that lack their end, and are read as far as they go */
   truncatedPositions: number[]
   /** the sizes of the decoded images, before they were cropped */
@@ -28,7 +28,7 @@ export interface DecodedImages {
  * The path of an image file, or a function that extracts an image from a file with many. It returns
  * pixels, the bytes of an image file, or the reason why there is none.
  */
-export type ImageSource = string | (() => Promise<Pixels | Uint8Array | LeftOutFile['why']>)
+export type ImageSource = string | (() => Promise<Pixels | Uint8Array | LeftOutFile['reason']>)
 
 type Size = Pick<Pixels, 'width' | 'height'>
 
@@ -59,7 +59,8 @@ export async function decodeImageFiles(
   await runOnAllCores(files, async (file, i) => {
     const result = await decodeImage(file, shape, isLegacy, ({ width, height }, pixels) => {
       sizes.push({ width, height })
-      if (shape[2] === 1 && hasColor(pixels)) grayedCount++
+      const [, , channels] = shape
+      if (channels === 1 && hasColor(pixels)) grayedCount++
     })
     if (typeof result === 'string') unreadable.set(i, result)
     else images.set(result.image, i * imageBytes)
@@ -81,9 +82,11 @@ async function decodeImage(
   shape: ImageShape,
   isLegacy: boolean,
   onRead: (size: Size, pixels: Pixels) => void,
-): Promise<{ image: Uint8Array; isCutOff: boolean } | LeftOutFile['why']> {
+): Promise<{ image: Uint8Array; isCutOff: boolean } | LeftOutFile['reason']> {
+  // A string is a path if it was given directly, but a reason for failure if a function returned it.
   const file = typeof imageSource === 'string' ? imageSource : await imageSource()
-  if (typeof imageSource !== 'string' && typeof file === 'string') return file as LeftOutFile['why']
+  if (typeof imageSource !== 'string' && typeof file === 'string')
+    return file as LeftOutFile['reason']
   const acceptPixels = (pixels: Pixels) => {
     onRead(pixels, pixels)
     return { image: toModelImage(pixels, shape), isCutOff: false }
@@ -111,10 +114,10 @@ async function decodeImage(
   const tryDecode = (source: Sharp) => decodeWithSharp(source).catch(() => null)
   const completeImage = await tryDecode(sharp(file))
   if (completeImage) return { image: completeImage, isCutOff: false }
-  const start =
+  const headerBytes =
     typeof file === 'string' ? await readFileHeader(file) : file.subarray(0, HEIC_HEADER_BYTES)
-  if (isHeic(start)) return 'heic'
-  const signature = String.fromCharCode(...start.subarray(0, 2))
+  if (isHeic(headerBytes)) return 'heic'
+  const signature = String.fromCharCode(...headerBytes.subarray(0, 2))
   if (signature === 'BM') {
     const bitmap = await openBitmap(file).catch(() => null)
     const bitmapImage = bitmap && (await tryDecode(bitmap))
@@ -122,8 +125,8 @@ async function decodeImage(
   }
   // By default sharp refuses a truncated JPEG file, which other programs display. Truncated files
   // of other formats are not displayed by them either.
-  const partialImage =
-    signature === '\xff\xd8' ? await tryDecode(sharp(file, { failOn: 'none' })) : null
+  const isJpeg = signature === '\xff\xd8'
+  const partialImage = isJpeg ? await tryDecode(sharp(file, { failOn: 'none' })) : null
   if (!partialImage) return 'no image'
   return isMostlyMissing(partialImage) ? 'cut off' : { image: partialImage, isCutOff: true }
 }

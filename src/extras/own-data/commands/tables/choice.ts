@@ -28,7 +28,7 @@ import {
 } from '../../tables/table.ts'
 import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
 
-export const TABLE_PREFIX = modalities.tabular.user.prefix
+export const TABLE_PREFIX = modalities.tabular.userData.pathPrefix
 
 const HELP_GROUP = 'With --dataset table:FILE:'
 const TARGET_KINDS = ['class', 'number']
@@ -122,7 +122,7 @@ export function parseReadOptions({
 /** @throws ConfigError for flags that only tables have */
 export function refuseTableFlags(
   flags: Record<string, unknown>,
-  allowed = 'allowed only with --dataset table:FILE',
+  allowedText = 'allowed only with --dataset table:FILE',
 ): void {
   const givenFlags = tableFlagNames.filter(
     (flagName) => flagName !== 'owners' && flags[flagName] !== undefined,
@@ -131,7 +131,7 @@ export function refuseTableFlags(
     throw new ConfigError(
       givenFlags.map((flagName) => ({
         field: toFlag(flagName),
-        message: `got ${quoteValue(flags[flagName])}; ${allowed}`,
+        message: `got ${quoteValue(flags[flagName])}; ${allowedText}`,
       })),
     )
 }
@@ -166,15 +166,15 @@ export function resolveColumnChoice(
   const names = allColumns
     .filter((column) => findColumn(column.name) === column)
     .map(({ name }) => truncateName(name))
-  const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
+  const allowedText = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
   const createError = (flagName: keyof TableFlagValues, message: string) =>
     new ConfigError([{ field: toFlag(flagName), message }])
-  const column = (flagName: keyof TableFlagValues, typedName: string) => {
+  const resolveColumnName = (flagName: keyof TableFlagValues, typedName: string) => {
     const foundColumn = findColumn(typedName)
     if (!foundColumn)
       throw createError(
         flagName,
-        `got ${quoteValue(typedName)}; ${allowed}${didYouMean(typedName, names)}`,
+        `got ${quoteValue(typedName)}; ${allowedText}${didYouMean(typedName, names)}`,
       )
     return truncateName(foundColumn.name)
   }
@@ -184,14 +184,14 @@ export function resolveColumnChoice(
     typedName = flagValues[flagName] ?? '',
   ) =>
     (findColumn(typedName) ? [typedName] : parseCommaList(typedName)).map((name) =>
-      column(flagName, name),
+      resolveColumnName(flagName, name),
     )
 
   if (flagValues.label === undefined) {
     const likelyLabel = guessLabelColumn(getTableOutline(tables[0]))
     throw createError(
       'label',
-      `expected the column to predict; ${allowed}${likelyLabel ? `. Did you mean ${likelyLabel}?` : ''}`,
+      `expected the column to predict; ${allowedText}${likelyLabel ? `. Did you mean ${likelyLabel}?` : ''}`,
     )
   }
   const { predict } = flagValues
@@ -200,27 +200,28 @@ export function resolveColumnChoice(
       'predict',
       `got ${quoteValue(predict)}; ${describeAllowedNames(predict, TARGET_KINDS)}`,
     )
-  const label = column('label', flagValues.label)
-  for (const { name } of parseReadOptions(flagValues).types ?? []) column('types', name)
-  const owners = flagValues.owners === undefined ? [] : [column('owners', flagValues.owners)]
-  const ignored = resolveColumnList('ignore')
-  const kept = resolveColumnList('columns')
+  const label = resolveColumnName('label', flagValues.label)
+  for (const { name } of parseReadOptions(flagValues).types ?? []) resolveColumnName('types', name)
+  const owners =
+    flagValues.owners === undefined ? [] : [resolveColumnName('owners', flagValues.owners)]
+  const ignoredColumns = resolveColumnList('ignore')
+  const keptColumns = resolveColumnList('columns')
   if (owners.includes(label))
     throw createError(
       'owners',
       `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
     )
-  if (ignored.includes(label))
+  if (ignoredColumns.includes(label))
     throw createError(
       'ignore',
       `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
     )
   const unlistedColumns =
-    flagValues.columns === undefined ? [] : names.filter((name) => !kept.includes(name))
+    flagValues.columns === undefined ? [] : names.filter((name) => !keptColumns.includes(name))
   return {
     label,
     ...(predict && { isNumber: predict === 'number' }),
-    ignored: [...owners, ...ignored, ...unlistedColumns],
-    kept,
+    ignored: [...owners, ...ignoredColumns, ...unlistedColumns],
+    kept: keptColumns,
   }
 }

@@ -48,58 +48,60 @@ export async function readTableSource(
     label: typedFlags.label ?? example?.label,
     owners: typedFlags.owners ?? example?.owners,
   }
-  const keep = [flags.label, flags.owners].filter((name) => name !== undefined)
-  const files = await readTables(location, {
+  const columnsToKeep = [flags.label, flags.owners].filter((name) => name !== undefined)
+  const fileTables = await readTables(location, {
     ...parseReadOptions(flags),
-    keep,
+    keep: columnsToKeep,
     isLegacy,
     onProgress,
   })
-  const lines = [
+  const notes = [
     ...(example ? [`${example.title}. ${example.credit}. License: ${example.license.name}.`] : []),
-    ...files.flatMap(({ name, notes }) => notes.map((note) => `${name}: ${note}`)),
+    ...fileTables.flatMap(({ name, notes }) => notes.map((note) => `${name}: ${note}`)),
   ]
-  if (flags.owners !== undefined && files.length > 1)
+  if (flags.owners !== undefined && fileTables.length > 1)
     throw new ConfigError([
       {
         field: '--owners',
         message: `got ${quoteValue(flags.owners)}; allowed only with a single table. Of several, each is an owner's`,
       },
     ])
-  const choice = resolveColumnChoice(flags, files)
+  const choice = resolveColumnChoice(flags, fileTables)
   const findOwnerColumn = (table: Table) =>
     createNameLookup(table.columns)(flags.owners ?? '') as Column
-  const ownerNames = flags.owners === undefined ? null : listOwnerNames(findOwnerColumn(files[0]))
+  const ownerNames =
+    flags.owners === undefined ? null : listOwnerNames(findOwnerColumn(fileTables[0]))
   const readRowOwners = (table: Table) =>
     readCategoryCodes(findOwnerColumn(table), ownerNames ?? [], table.rows)
-  // With more owners than workers, the table is not split: they share workers anyway, and each may
-  // have too few rows to agree on the columns.
+  // With more owners than there can be workers, the table is not split by owner. The owners share
+  // workers anyway, and one owner's rows may be too few to infer the types of the columns.
   const hasManyOwners = ownerNames !== null && ownerNames.length > MAX_WORKERS
   const dropOwnerlessRows = (table: Table) =>
     selectTableRows(
       table,
       [...readRowOwners(table).entries()].flatMap(([row, owner]) => (owner < 0 ? [] : [row])),
     )
-  let tables = files
-  if (hasManyOwners) tables = files.map(dropOwnerlessRows)
-  else if (ownerNames) tables = splitTableByOwner(files[0], findOwnerColumn(files[0]), ownerNames)
-  if (files.length > MAX_WORKERS)
+  let tables = fileTables
+  if (hasManyOwners) tables = fileTables.map(dropOwnerlessRows)
+  else if (ownerNames)
+    tables = splitTableByOwner(fileTables[0], findOwnerColumn(fileTables[0]), ownerNames)
+  if (fileTables.length > MAX_WORKERS)
     throw new LabError(
       'dataset',
-      `these are ${files.length} tables; at most ${MAX_WORKERS} can train, each as a worker`,
+      `these are ${fileTables.length} tables; at most ${MAX_WORKERS} can train, each as a worker`,
     )
-  const ownerlessCount = ownerNames ? files[0].rows - sum(tables.map(({ rows }) => rows)) : 0
+  const ownerlessCount = ownerNames ? fileTables[0].rows - sum(tables.map(({ rows }) => rows)) : 0
   if (ownerlessCount > 0)
-    lines.push(`Left out ${formatCountWithNoun(ownerlessCount, 'row')} without an owner.`)
+    notes.push(`Left out ${formatCountWithNoun(ownerlessCount, 'row')} without an owner.`)
 
   const getRowOwners = hasManyOwners ? readRowOwners : undefined
   const source = createTableSource(tables, choice, {
     layout: fixedLayout,
-    areOwned: ownerNames !== null || files.length > 1,
+    areOwned: ownerNames !== null || fileTables.length > 1,
     getRowOwners,
     ownerColumn: flags.owners,
   })
-  return { ...source, notes: [...lines, ...source.notes, ...describeTables(source)] }
+  return { ...source, notes: [...notes, ...source.notes, ...describeTables(source)] }
 }
 
 /** Returns the different cells of a column, sorted. */

@@ -43,7 +43,7 @@ const missingTableError = new ConfigError([
  */
 export async function openTableDataset(
   flags: Record<string, unknown>,
-  { resumedRun: run, parentModel: trained }: RunStart = {},
+  { resumedRun, parentModel }: RunStart = {},
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-table' || dataset === TABLE_PREFIX) throw missingTableError
@@ -51,15 +51,18 @@ export async function openTableDataset(
     refuseTableFlags(flags)
     return null
   }
-  const savedConfig = run?.checkpoint.config
+  const savedConfig = resumedRun?.checkpoint.config
   const { given: givenSettings, readNumber } = await readGivenSettings(flags, savedConfig)
   const typedFlags: TableFlagValues = Object.fromEntries(
     tableFlagNames.flatMap((flagName) =>
       flags[flagName] === undefined ? [] : [[flagName, flags[flagName]]],
     ),
   )
+  // A layout from a trained model or from --table is used exactly, unless the user chooses another
+  // label. A layout from earlier settings only provides defaults for the flags.
   const fixedLayout =
-    trained?.layout ?? (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
+    parentModel?.layout ??
+    (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
   const earlierLayout = fixedLayout ?? parseTableLayout(String(givenSettings.table ?? ''))
   const inheritedFlags = earlierLayout ? layoutToFlagValues(earlierLayout, typedFlags) : {}
   const layout = fixedLayout && inheritedFlags.label !== undefined ? fixedLayout : undefined
@@ -73,10 +76,11 @@ export async function openTableDataset(
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )
-  const table = JSON.stringify(source.layout)
+  const layoutJson = JSON.stringify(source.layout)
   if (
     savedConfig &&
-    (savedConfig.table !== table || (savedConfig.partition === 'owners' && source.ownerCount === 0))
+    (savedConfig.table !== layoutJson ||
+      (savedConfig.partition === 'owners' && source.ownerCount === 0))
   )
     throw new ConfigError([
       {
@@ -95,7 +99,7 @@ export async function openTableDataset(
     throw new ConfigError([{ field: '--workers', message }])
   }
   return {
-    derivedSettings: { table },
+    derivedSettings: { table: layoutJson },
     source,
     describeModel: async (model, { config, getTestPositions }) =>
       config.heldOutImages > 0
@@ -122,29 +126,34 @@ function selectRowsAcrossTables(tables: readonly Table[], positions: ReadonlySet
 const MAX_LISTED_COLUMNS = 8
 
 async function describeTableModel(
-  trained: TableModel,
+  trainedModel: TableModel,
   heldOutTables: readonly Table[],
 ): Promise<string[]> {
-  const { layout } = trained
-  const rows = sum(heldOutTables.map((table) => table.rows))
+  const { layout } = trainedModel
+  const rowCount = sum(heldOutTables.map((table) => table.rows))
   const nonEmptyTables = heldOutTables.filter((table) => table.rows > 0)
   const poolScores = (scores: readonly TableScore[]) =>
-    sum(scores.map(({ byRow }) => sum(byRow))) / rows
+    sum(scores.map(({ byRow }) => sum(byRow))) / rowCount
   const scores: TableScore[] = []
-  for (const table of nonEmptyTables) scores.push(await scoreTableModel(trained, table))
+  for (const table of nonEmptyTables) scores.push(await scoreTableModel(trainedModel, table))
   const modelScore = poolScores(scores)
   const baselineScore = poolScores(nonEmptyTables.map((table) => scoreBaseline(layout, table)))
   const formatPercent = (share: number, digits = 1) => `${(100 * share).toFixed(digits)} %`
   const formatError = (value: number) =>
     Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
-  const rowsPhrase = `the ${rows.toLocaleString('en-US')} rows that were set aside`
+  const rowsPhrase = `the ${rowCount.toLocaleString('en-US')} rows that were set aside`
 
   // The importances are averaged over the owners' tables, weighted by their numbers of rows.
-  const shares = new Map<string, number>()
+  const importanceByColumn = new Map<string, number>()
   for (const table of nonEmptyTables)
-    for (const { name, share } of await computeColumnImportance(trained, table))
-      shares.set(name, (shares.get(name) ?? 0) + (share * table.rows) / rows)
-  const topColumns = [...shares].sort(([, a], [, b]) => b - a).slice(0, MAX_LISTED_COLUMNS)
+    for (const { name, share } of await computeColumnImportance(trainedModel, table))
+      importanceByColumn.set(
+        name,
+        (importanceByColumn.get(name) ?? 0) + (share * table.rows) / rowCount,
+      )
+  const topColumns = [...importanceByColumn]
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, MAX_LISTED_COLUMNS)
   return [
     isRegressionLayout(layout)
       ? `On ${rowsPhrase}, ${layout.label.name} is off by ${formatError(modelScore)} on average; always guessing the mean: by ${formatError(baselineScore)}.`

@@ -88,12 +88,14 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
   const guessedEncodings: { file: string; encoding: string }[] = []
   const authors = new Map<string, Author & { write: ReturnType<typeof createPassageSplitter> }>()
   /** Everyone who has a text or a document, even an unusable one. */
-  const names = new Set<string>()
+  const allAuthorNames = new Set<string>()
   let readBytes = 0
   for (const { path: file, open } of sources) {
     const text = await openTextFile(await open(), isOneFile ? undefined : file)
     const name = file.includes('/') ? file.slice(0, file.indexOf('/')) : path.parse(file).name
-    if (text !== 'other name') names.add(name)
+    // `openTextFile` returns a string as the reason why a file is unusable. 'other name' means that
+    // it is not named like a text.
+    if (text !== 'other name') allAuthorNames.add(name)
     if (typeof text === 'string') leftOut.push({ file, why: text })
     else {
       if (text.guessedEncoding !== null)
@@ -112,12 +114,14 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
       }
     }
   }
-  for (const author of authors.values()) addPassages(author, author.write('', true))
+  for (const author of authors.values()) addPassages(author, author.write('', /* isLast */ true))
   const usableAuthors = [...authors.values()].filter(({ bytes }) => bytes > 0)
   const tooShortAuthors = [...authors.values()].flatMap(({ name, bytes }) =>
     bytes === 0 ? [truncateText(name)] : [],
   )
-  const unreadableAuthors = [...names].filter((name) => !authors.has(name)).map(truncateText)
+  const unreadableAuthors = [...allAuthorNames]
+    .filter((name) => !authors.has(name))
+    .map(truncateText)
   const notes = [
     ...describeLeftOutTexts(leftOut),
     ...describeGuessedEncodings(guessedEncodings),

@@ -29,7 +29,7 @@ import {
 import { refuseOwnersFlag, type UserFiles } from '../images/folder-dataset.ts'
 import { type Author, readAuthors, TEXT_LOCATION_HELP } from './authors.ts'
 
-const TEXTS_PREFIX = modalities.text.user.prefix
+const TEXTS_PREFIX = modalities.text.userData.pathPrefix
 
 /**
  * The error for `--dataset own-texts` without a path. In tabs people add their own texts, but
@@ -61,13 +61,15 @@ export async function openTextDataset(
   const location = dataset.slice(TEXTS_PREFIX.length)
   const listing = await readAuthors(location)
   const { notes } = listing
-  const order = await readClassOrder(givenSettings.classNames, runStart)
+  const classOrder = await readClassOrder(givenSettings.classNames, runStart)
   const partition = givenSettings.partition ?? (listing.isOneFile ? 'iid' : 'owners')
   const keptAuthors =
     partition === 'owners'
-      ? dropSmallAuthors(listing.authors, readNumber('workers'), order, notes)
+      ? dropSmallAuthors(listing.authors, readNumber('workers'), classOrder, notes)
       : listing.authors
-  const authors = order.isLegacyRun ? keptAuthors : sortAuthors(location, keptAuthors, order)
+  const authors = classOrder.isLegacyRun
+    ? keptAuthors
+    : sortAuthors(location, keptAuthors, classOrder)
   const classes = toClasses(authors)
   const examples = concatPassages(authors)
   const workers =
@@ -115,10 +117,14 @@ const toClasses = (authors: readonly Author[]): ImageClass[] =>
  * Sorts authors in natural order, or in that of the resumed run.
  * @throws LabError `dataset` if that run had other authors
  */
-function sortAuthors(location: string, authors: readonly Author[], order: ClassOrder): Author[] {
+function sortAuthors(
+  location: string,
+  authors: readonly Author[],
+  classOrder: ClassOrder,
+): Author[] {
   const sortedClasses = toClasses(authors).sort((a, b) => compareNames(a.name, b.name))
   const indexByName = new Map(
-    sortClasses(location, sortedClasses, order).map(({ folder }, i) => [folder, i]),
+    sortClasses(location, sortedClasses, classOrder).map(({ folder }, i) => [folder, i]),
   )
   return authors.toSorted((a, b) => (indexByName.get(a.name) ?? 0) - (indexByName.get(b.name) ?? 0))
 }
@@ -127,11 +133,12 @@ function sortAuthors(location: string, authors: readonly Author[], order: ClassO
 function dropSmallAuthors(
   authors: Author[],
   workers: number,
-  { lists: [givenNames] }: ClassOrder,
+  { preferredOrders: [givenNames] }: ClassOrder,
   notes: string[],
 ): Author[] {
   const largeAuthors = authors.filter(({ bytes }) => bytes >= MIN_EXAMPLES * PASSAGE_BYTES)
-  // The settings of a repeated run name exactly the authors who were kept, with a worker for each.
+  // A run that repeats an earlier one names only the authors who were kept, and has a worker for
+  // each of them.
   const isRepeated = givenNames[0] !== '' && givenNames.length === largeAuthors.length
   if (
     (authors.length > workers && !isRepeated) ||

@@ -51,6 +51,7 @@ export async function isPackedImageFile(file: PackedFile): Promise<boolean> {
 const findSplitInPath = (file: string): string | undefined =>
   file.split(/[^a-z]+/i).findLast(isSplitName)
 
+/** The images of one split in one file. */
 type Part = PackedImages & { file: string }
 
 export interface PackedOptions {
@@ -126,12 +127,13 @@ async function readParts(
       'dataset',
       `owners: got ${quoteValue(ownersColumn)}; allowed: a column of Parquet or an array of .npz, and ${files[0]} is neither`,
     )
-  const mayBeOwners = options.areFilesOwners && ownersColumn === undefined && format !== '.json'
-  const areOwners =
-    mayBeOwners &&
+  const mayHaveFilePerOwner =
+    options.areFilesOwners && ownersColumn === undefined && format !== '.json'
+  const hasFilePerOwner =
+    mayHaveFilePerOwner &&
     new Set(files.map(toOwnerName)).size > 1 &&
     files.every((file) => getExtension(file) === format && !NUMBERED_FILE.test(file))
-  if (!areOwners) checkSingleDataset(folder, files)
+  if (!hasFilePerOwner) checkSingleDataset(folder, files)
   const readFile = await readerLoaders[format]()
   const reserve = createMemoryBudget(limits)
   const parts: Part[] = []
@@ -148,19 +150,22 @@ async function readParts(
       )
     })
     for (const part of fileParts) {
-      const owners = areOwners ? new Array(part.labels.length).fill(toOwnerName(file)) : part.owners
+      const owners = hasFilePerOwner
+        ? new Array(part.labels.length).fill(toOwnerName(file))
+        : part.owners
       parts.push({ ...part, owners, file, split: part.split ?? findSplitInPath(file) })
     }
   }
-  if (!areOwners && files.length > 1 && parts.length > files.length)
-    checkSingleDataset(folder, files, true)
+  // A file with several splits is a whole data set, so any other file must belong to another one.
+  if (!hasFilePerOwner && files.length > 1 && parts.length > files.length)
+    checkSingleDataset(folder, files, /* isKnownToBeMixed */ true)
   const isLabeled = ({ labels }: Part) => labels.some((label) => label !== null)
   const describeLeftOut = (paths: readonly string[], reason: string) =>
     paths.length > 0 ? [`Left out ${formatNameList(paths)}, ${reason}`] : []
   const usedPaths = new Set(files)
   const notes = [
     ...parts.flatMap((part) => part.notes),
-    ...(areOwners ? ['Each file has the images of one owner'] : []),
+    ...(hasFilePerOwner ? ['Each file has the images of one owner'] : []),
     ...describeLeftOut(
       packedFiles.flatMap(({ path }) => (usedPaths.has(path) ? [] : [path])),
       'whose name says neither train nor test',

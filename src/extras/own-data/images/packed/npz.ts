@@ -59,48 +59,56 @@ const TYPED_ARRAYS = new Map<
 
 type NamedArray = Omit<NumberArray, 'values'> & { values: ArrayLike<unknown> }
 
-export const readNpz: PackedReader = async (file, reserve, ownersArray) => {
+export const readNpz: PackedReader = async (file, reserve, ownersArrayName) => {
   const arrays = await listArrays(file, reserve)
   const names = [...arrays.keys()]
   const extractSplit = (name: string, kind: RegExp) => name.replace(kind, '').replace(/^_/, '')
-  const parts = names.flatMap((images) => {
-    const split = extractSplit(images, IMAGES_NAME)
-    const labels = names.find(
+  const arraysBySplit = names.flatMap((imagesName) => {
+    const split = extractSplit(imagesName, IMAGES_NAME)
+    const labelsName = names.find(
       (other) => LABELS_NAME.test(other) && extractSplit(other, LABELS_NAME) === split,
     )
-    const ownerArrayNames = listOwnerArrayNames(ownersArray, split)
-    if (!IMAGES_NAME.test(images) || LABELS_NAME.test(images) || !labels) return []
+    const ownerArrayNames = listOwnerArrayNames(ownersArrayName, split)
+    if (!IMAGES_NAME.test(imagesName) || LABELS_NAME.test(imagesName) || !labelsName) return []
     return [
       {
         split,
-        images,
-        labels,
+        images: imagesName,
+        labels: labelsName,
         owners: ownerArrayNames.find((name) => arrays.has(name)) ?? ownerArrayNames.at(0),
       },
     ]
   })
-  if (parts.length === 0)
+  if (arraysBySplit.length === 0)
     throw new TextError(
       `has the arrays ${formatNameList(names)}; allowed: x_train and y_train, train_images and train_labels, the same for test, or x and y`,
     )
   const unusedNames = names.filter(
-    (name) => !parts.some(({ images, labels, owners }) => [images, labels, owners].includes(name)),
+    (name) =>
+      !arraysBySplit.some(({ images: imagesName, labels: labelsName, owners: ownersName }) =>
+        [imagesName, labelsName, ownersName].includes(name),
+      ),
   )
   const readArray = (name: string) =>
     arrays.get(name)?.() ??
     Promise.reject(new TextError(`has no array ${quoteValue(name)}, only ${formatNameList(names)}`))
   const imageSets: PackedImages[] = []
-  for (const { split, images, labels, owners } of parts) {
-    const labelArray = await readArray(labels)
+  for (const {
+    split,
+    images: imagesName,
+    labels: labelsName,
+    owners: ownersName,
+  } of arraysBySplit) {
+    const labelArray = await readArray(labelsName)
     reserve({ images: labelArray.shape[0] })
     const { count, notes, ...pixels } = interpretImageArray(
-      (await readArray(images)) as NumberArray,
+      (await readArray(imagesName)) as NumberArray,
     )
     if (unusedNames.length > 0) notes.push(`Left out the arrays ${formatNameList(unusedNames)}`)
     const ownerNames =
-      owners === undefined
+      ownersName === undefined
         ? undefined
-        : toLabelNames(count, owners, (await readArray(owners)).values)
+        : toLabelNames(count, ownersName, (await readArray(ownersName)).values)
     imageSets.push({
       split: split || undefined,
       labels: toLabelNames(count, labelArray.name, decodeOneHot(labelArray, count)),
@@ -278,6 +286,7 @@ function checkType(name: string, { descr, shape, bytes }: Npy): void {
     throw new TextError(
       `has ${name} of the type ${quoteValue(descr)}; allowed: little-endian integers, float32, float64, and strings as labels`,
     )
+  // The number in `descr` is the bytes of a value, or the characters of a string, of 4 bytes each.
   const expectedBytes = shape.reduce((a, b) => a * b, Number(descr.slice(2)) * (areStrings ? 4 : 1))
   if (bytes.length !== expectedBytes)
     throw new TextError(

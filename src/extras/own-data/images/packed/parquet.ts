@@ -63,10 +63,15 @@ export const readParquet: PackedReader = async ({ path: name, content }, reserve
       })
     ).map((row) => row[column])
 
-  const { image, label, classNames, others } = identifyColumns(metadata)
-  if (ownersColumn !== undefined && ![...others, label].includes(ownersColumn))
+  const {
+    image: imageColumn,
+    label: labelColumn,
+    classNames,
+    others: otherColumns,
+  } = identifyColumns(metadata)
+  if (ownersColumn !== undefined && ![...otherColumns, labelColumn].includes(ownersColumn))
     throw new TextError(
-      `has no column ${quoteValue(ownersColumn)} for the owners; allowed: ${formatNameList([...others, label])}`,
+      `has no column ${quoteValue(ownersColumn)} for the owners; allowed: ${formatNameList([...otherColumns, labelColumn])}`,
     )
   const owners =
     ownersColumn === undefined
@@ -76,12 +81,12 @@ export const readParquet: PackedReader = async ({ path: name, content }, reserve
           ownersColumn,
           await readColumn(ownersColumn),
         )
-  const cells = await readColumn(label)
+  const cells = await readColumn(labelColumn)
   // `datasets` writes -1 where the labels of a test set are kept secret.
   const isMissing = (cell: unknown) =>
     cell === null || cell === undefined || (classNames && Number(cell) === -1)
   const filledCells = cells.map((cell) => (isMissing(cell) ? 0 : cell))
-  const labels = toLabelNames(groupStarts[groupStarts.length - 1], label, filledCells).map(
+  const labels = toLabelNames(groupStarts[groupStarts.length - 1], labelColumn, filledCells).map(
     (cell, row) => {
       if (isMissing(cells[row])) return null
       const className = classNames ? classNames[Number(cell)] : cell
@@ -100,7 +105,7 @@ export const readParquet: PackedReader = async ({ path: name, content }, reserve
       cachedGroup = {
         start: groupStarts[nextGroup - 1],
         end: groupStarts[nextGroup],
-        cells: readColumn(image, groupStarts[nextGroup - 1], groupStarts[nextGroup]),
+        cells: readColumn(imageColumn, groupStarts[nextGroup - 1], groupStarts[nextGroup]),
       }
     }
     const { start, cells } = cachedGroup
@@ -113,7 +118,7 @@ export const readParquet: PackedReader = async ({ path: name, content }, reserve
     const bytes = cell instanceof Uint8Array ? cell : cell?.bytes
     return bytes instanceof Uint8Array ? bytes : null
   }
-  const unusedColumns = others.filter((name) => name !== ownersColumn)
+  const unusedColumns = otherColumns.filter((name) => name !== ownersColumn)
   return [
     {
       labels,
@@ -121,7 +126,7 @@ export const readParquet: PackedReader = async ({ path: name, content }, reserve
       classNames,
       readImage,
       notes: [
-        `The column ${image} has the images, and ${label} their classes${unusedColumns.length > 0 ? `; not used: ${formatNameList(unusedColumns)}` : ''}`,
+        `The column ${imageColumn} has the images, and ${labelColumn} their classes${unusedColumns.length > 0 ? `; not used: ${formatNameList(unusedColumns)}` : ''}`,
       ],
     },
   ]
@@ -134,7 +139,7 @@ function identifyColumns(metadata: FileMetaData) {
   const features =
     huggingFaceMetadataSchema.safeParse(JSON.parse(json ?? 'null')).data?.info.features ?? {}
   const findClassNames = (name: string) => classLabelSchema.safeParse(features[name]).data?.names
-  const images = columns
+  const imageColumns = columns
     .filter(({ element: { type, converted_type, logical_type }, children }) =>
       type === 'BYTE_ARRAY'
         ? !converted_type && !logical_type
@@ -142,17 +147,18 @@ function identifyColumns(metadata: FileMetaData) {
     )
     .map(({ element }) => element.name)
   const getOnlyItem = (items: string[]) => (items.length === 1 ? items[0] : undefined)
-  const image = getOnlyItem(images) ?? images.find((name) => ['image', 'img'].includes(name))
-  const label =
+  const imageColumn =
+    getOnlyItem(imageColumns) ?? imageColumns.find((name) => ['image', 'img'].includes(name))
+  const labelColumn =
     LABEL_COLUMNS.find((name) => names.includes(name)) ?? getOnlyItem(names.filter(findClassNames))
-  if (image === undefined || label === undefined)
+  if (imageColumn === undefined || labelColumn === undefined)
     throw new TextError(
       `has the columns ${formatNameList(names)}; allowed: one with the bytes of images, and one called label or of the type ClassLabel`,
     )
   return {
-    image,
-    label,
-    classNames: findClassNames(label),
-    others: names.filter((name) => name !== image && name !== label),
+    image: imageColumn,
+    label: labelColumn,
+    classNames: findClassNames(labelColumn),
+    others: names.filter((name) => name !== imageColumn && name !== labelColumn),
   }
 }

@@ -11,7 +11,7 @@ export interface Extent {
   max: number
   low: number
   high: number
-  areWhole: boolean
+  areIntegers: boolean
 }
 
 export type PixelRange = [black: number, white: number]
@@ -29,14 +29,14 @@ const MAX_STANDARDIZED = 16
 export function measureExtent(name: string, values: ArrayLike<number>): Extent {
   let min = Number.POSITIVE_INFINITY
   let max = Number.NEGATIVE_INFINITY
-  let areWhole = true
+  let areIntegers = true
   for (let i = 0; i < values.length; i++) {
     const value = values[i]
     if (!Number.isFinite(value))
       throw new TextError(`has the value ${value} in ${name}; allowed: pixels, as finite numbers`)
     if (value < min) min = value
     if (value > max) max = value
-    areWhole &&= Number.isInteger(value)
+    areIntegers &&= Number.isInteger(value)
   }
   // A large prime as the stride samples all positions of an image. Zeros are dropped, because a
   // black background would make everything else an outlier.
@@ -48,7 +48,7 @@ export function measureExtent(name: string, values: ArrayLike<number>): Extent {
   return {
     min,
     max,
-    areWhole,
+    areIntegers,
     low: sample.at(tailCount) ?? min,
     high: sample.at(-1 - tailCount) ?? max,
   }
@@ -64,7 +64,7 @@ export function inferPixelRange(extents: readonly Extent[]): { range: PixelRange
   const max = extents.reduce((bound, extent) => Math.max(bound, extent.max), 0)
   const high = extents.reduce((bound, extent) => Math.max(bound, extent.high), 0)
   const areBytes =
-    high > MAX_STANDARDIZED || (low >= 0 && extents.every(({ areWhole }) => areWhole))
+    high > MAX_STANDARDIZED || (low >= 0 && extents.every(({ areIntegers }) => areIntegers))
   const standardRanges: PixelRange[] = [
     [0, 1],
     [-1, 1],
@@ -72,6 +72,8 @@ export function inferPixelRange(extents: readonly Extent[]): { range: PixelRange
   ]
   const isFitting = ([black, white]: PixelRange) =>
     low >= black - OVERSHOOT_SHARE * white && high <= white + OVERSHOOT_SHARE * white
+  // Otherwise the range reaches beyond each quantile by twice their distance, but not beyond the
+  // values.
   const range = standardRanges.find(isFitting) ?? [
     Math.max(min, 3 * low - 2 * high),
     Math.min(max, 3 * high - 2 * low),

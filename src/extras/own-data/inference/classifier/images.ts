@@ -24,7 +24,7 @@ const cameraButton = findElement<HTMLButtonElement>('#pictures button')
 const fileInput = findElement<HTMLInputElement>('#pictures input')
 const message = findElement('#pictures [role=status]')
 
-const paper = findElement<SVGSVGElement>('.paper')
+const drawingPad = findElement<SVGSVGElement>('.paper')
 const drawButton = findElement<HTMLButtonElement>('#draw')
 
 /** With more classes, only the likeliest are shown, in the order of their probabilities. */
@@ -86,9 +86,10 @@ function decodeBackbone(base64: string): Uint8Array {
  * drawings.
  */
 export function setUpImagePage(trainedModel: PageModel): void {
-  const { classNames, network } = trainedModel
+  const { classNames, network: backboneBase64 } = trainedModel
   const imageShape = getInputShape(trainedModel)
-  const packedBackbone = network ? decodeBackbone(network) : undefined
+  const packedBackbone = backboneBase64 ? decodeBackbone(backboneBase64) : undefined
+  // A model with `rowsFrom` takes the backbone's embeddings in place of pixels.
   const embedder = packedBackbone && trainedModel.rowsFrom ? openBackbone(packedBackbone) : null
   const showProbabilities = addProbabilityBars(classNames, findElement('#pictures .answers'))
   findElement('#pictures').hidden = false
@@ -113,7 +114,7 @@ export function setUpImagePage(trainedModel: PageModel): void {
       for (const track of video.srcObject.getTracks()) track.stop()
     video.srcObject = null
     video.hidden = true
-    paper.setAttribute('hidden', '')
+    drawingPad.setAttribute('hidden', '')
     drawButton.textContent = 'Draw'
   }
   // The user's own images are square and in color, so only such models can have learned from
@@ -122,10 +123,10 @@ export function setUpImagePage(trainedModel: PageModel): void {
   drawButton.onclick = () => {
     stopCamera()
     canvas.hidden = true
-    paper.removeAttribute('hidden')
+    drawingPad.removeAttribute('hidden')
     drawButton.textContent = 'New drawing'
     message.textContent = 'Draw on the paper.'
-    drawOnPaper(async (strokes) => {
+    startDrawing(async (strokes) => {
       message.textContent = await classifyAndShow(
         rasterizeStrokes(strokes, embedder ? ownImageSizes[1] : imageShape[0]),
       )
@@ -191,13 +192,13 @@ export function setUpImagePage(trainedModel: PageModel): void {
 }
 
 /**
- * Wipes the paper, and lets a mouse, a finger or a pen draw on it.
- * @param onStroke called with all lines when one is finished
+ * Clears the drawing pad, and lets a mouse, a finger or a pen draw on it.
+ * @param onStroke called with all strokes whenever one is finished
  */
-function drawOnPaper(onStroke: (strokes: readonly Stroke[]) => void): void {
+function startDrawing(onStroke: (strokes: readonly Stroke[]) => void): void {
   const strokes: Stroke[] = []
   /** The pointer that is drawing. Other fingers are ignored until it is lifted. */
-  let pointer: number | null = null
+  let drawingPointerId: number | null = null
   // A line of a single point is a dot, which needs a length to be drawn.
   const renderStrokes = () =>
     findElement('.paper path').setAttribute(
@@ -205,24 +206,24 @@ function drawOnPaper(onStroke: (strokes: readonly Stroke[]) => void): void {
       strokes.map((line) => `M${[line[0], ...line].join('L')}`).join(''),
     )
   renderStrokes()
-  paper.style.strokeWidth = String(PEN_WIDTH)
+  drawingPad.style.strokeWidth = String(PEN_WIDTH)
   // Otherwise Chromium takes a quick line for a swipe, and ignores the next tap.
-  paper.ontouchstart = (event) => event.preventDefault()
-  paper.onpointerdown = (event) => {
-    if (pointer !== null || event.button !== 0) return
-    pointer = event.pointerId
-    paper.setPointerCapture(pointer)
-    strokes.push(readPointerPath(paper, event))
+  drawingPad.ontouchstart = (event) => event.preventDefault()
+  drawingPad.onpointerdown = (event) => {
+    if (drawingPointerId !== null || event.button !== 0) return
+    drawingPointerId = event.pointerId
+    drawingPad.setPointerCapture(drawingPointerId)
+    strokes.push(readPointerPath(drawingPad, event))
     renderStrokes()
   }
-  paper.onpointermove = (event) => {
-    if (event.pointerId !== pointer) return
-    strokes.push([...(strokes.pop() ?? []), ...readPointerPath(paper, event)])
+  drawingPad.onpointermove = (event) => {
+    if (event.pointerId !== drawingPointerId) return
+    strokes.push([...(strokes.pop() ?? []), ...readPointerPath(drawingPad, event)])
     renderStrokes()
   }
-  paper.onpointerup = paper.onpointercancel = ({ pointerId }) => {
-    if (pointerId !== pointer) return
-    pointer = null
+  drawingPad.onpointerup = drawingPad.onpointercancel = ({ pointerId }) => {
+    if (pointerId !== drawingPointerId) return
+    drawingPointerId = null
     onStroke(strokes)
   }
 }

@@ -13,7 +13,7 @@ import { setUpTablePage } from './rows.ts'
  * other files and no framework. It shows the part that suits the model: text, table or images.
  */
 
-// These come first, because the lines below use them at once.
+// These elements must be declared before the lines below call `setUpTextPage`.
 const textArea = findElement<HTMLTextAreaElement>('textarea')
 const button = findElement<HTMLButtonElement>('#text button')
 const temperatureInput = findElement<HTMLInputElement>('#text input')

@@ -36,7 +36,7 @@ export function BackboneNote() {
         className="plain"
         onClick={() => void tryAgain().catch(logIgnored('data', 'loading the backbone'))}
       >
-        {words.again}
+        {words.tryAgain}
       </button>
     </details>
   )

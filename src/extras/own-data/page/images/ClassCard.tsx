@@ -249,7 +249,7 @@ function Thumbnails({ images, name }: { images: readonly OwnImage[]; name: strin
           ))
           .reverse()}
       </ul>
-      {hiddenCount > 0 && <p className="dim">{words.more(hiddenCount)}</p>}
+      {hiddenCount > 0 && <p className="dim">{words.moreThumbnails(hiddenCount)}</p>}
     </>
   )
 }

@@ -43,9 +43,9 @@ export function Classes({ cameraClassKey, onCamera }: Props) {
     previousCount.current = classes.length
   }, [classes.length])
   usePaste((files) => {
+    const preferredKey = cameraClassKey ?? lastHoveredKey.current
     const key =
-      classes.find((taughtClass) => taughtClass.key === (cameraClassKey ?? lastHoveredKey.current))
-        ?.key ?? classes[0]?.key
+      classes.find((taughtClass) => taughtClass.key === preferredKey)?.key ?? classes[0]?.key
     if (key) void addFilesToClass(files, key)
   })
   const placeholder = isLockedByOther ? (
@@ -169,6 +169,7 @@ function FolderDropZone() {
         throw error
       })
       const folderResult = await matchFolderClasses(useLab.getState().room.classes, contents)
+      // A string says why the folder cannot be used.
       if (typeof folderResult === 'string') return addToLog('warning', folderResult)
       for (const { key, name, pictures } of folderResult.classes) {
         const classKey = key ?? createClassKey(useLab.getState().room.classes, name)
@@ -238,7 +239,7 @@ async function addFilesToClass(files: readonly File[], key: string): Promise<voi
   const { pictures, leftOut, sideFiles, truncatedFiles, notes } = await readDroppedImages(files)
   for (const note of notes) addToLog('warning', note)
   logLeftOutFiles(
-    [...leftOut, ...sideFiles.map(({ file }) => ({ file, why: 'no image' as const }))],
+    [...leftOut, ...sideFiles.map(({ file }) => ({ file, reason: 'no image' as const }))],
     truncatedFiles,
   )
   addOwnImages(
@@ -253,7 +254,7 @@ function usePaste(onFiles: (files: File[]) => void): void {
   handler.current = onFiles
   useEffect(() => {
     const handlePaste = ({ clipboardData, defaultPrevented }: ClipboardEvent) => {
-      // The card that has the focus has handled them already.
+      // A class card that has the focus has already handled this paste.
       if (defaultPrevented) return
       const files = [...(clipboardData?.files ?? [])].filter(({ type }) =>
         type.startsWith('image/'),

@@ -22,16 +22,16 @@ interface Props {
    * example
    */
   classNames: readonly string[]
-  /** called after each change with the whole drawing; null for clean paper */
+  /** called after each change with the whole drawing; null if the pad is empty */
   onChange?(image: Uint8Array | null): void
   /**
-   * called with a finished drawing, after which the paper is clean again; without it, there is no
-   * button for that
+   * Called with a finished drawing, after which the pad is cleared. Without it, there is no "Add"
+   * button.
    */
   onDone?(image: Uint8Array): void
 }
 
-/** White paper for a mouse, a finger or a pen. */
+/** A white area to draw on with a mouse, a finger or a pen. */
 export function DrawingPad({
   label,
   size = MAX_STORED_IMAGE_SIDE,
@@ -39,8 +39,8 @@ export function DrawingPad({
   onChange,
   onDone,
 }: Props) {
-  const { lines, canUndo, begin, extend, finish, undo, replace, restart } = useDrawing((lines) =>
-    onChange?.(lines.length > 0 ? rasterizeStrokes(lines, size) : null),
+  const { strokes, canUndo, begin, extend, finish, undo, replace, restart } = useDrawing(
+    (strokes) => onChange?.(strokes.length > 0 ? rasterizeStrokes(strokes, size) : null),
   )
   /** The pointer that is drawing. Other fingers and the palm are ignored until it is lifted. */
   const activePointerId = useRef<number | null>(null)
@@ -105,17 +105,17 @@ export function DrawingPad({
         // The browser has taken the touch for something else, such as a palm.
         onPointerCancel={(event) => handlePointerEnd(event, undo)}
       >
-        {lines.map((line, i) => (
+        {strokes.map((stroke, i) => (
           // A line of a single point is a dot, which needs a length to be drawn.
           // biome-ignore lint/suspicious/noArrayIndexKey: lines are only added at the end
-          <polyline key={i} points={[...line, line[line.length - 1]].join(' ')} />
+          <polyline key={i} points={[...stroke, stroke[stroke.length - 1]].join(' ')} />
         ))}
       </svg>
       <SimpleGrid cols={columnCount} spacing={8}>
         <Button variant="default" disabled={!canUndo} onClick={undo}>
           {pageTexts.undo}
         </Button>
-        <Button variant="default" disabled={lines.length === 0} onClick={() => replace([])}>
+        <Button variant="default" disabled={strokes.length === 0} onClick={() => replace([])}>
           {words.clearDrawing}
         </Button>
         {hasExampleButton && (
@@ -125,9 +125,9 @@ export function DrawingPad({
         )}
         {onDone && (
           <Button
-            disabled={lines.length === 0}
+            disabled={strokes.length === 0}
             onClick={() => {
-              onDone(rasterizeStrokes(lines, size))
+              onDone(rasterizeStrokes(strokes, size))
               restart()
             }}
           >
@@ -144,10 +144,10 @@ export function DrawingPad({
  * to stop it. Then a tap on “Add” would do nothing. React's own listeners cannot prevent that,
  * because they are passive.
  */
-function preventFling(paper: SVGSVGElement) {
+function preventFling(pad: SVGSVGElement) {
   const preventDefault = (event: TouchEvent) => event.preventDefault()
-  paper.addEventListener('touchstart', preventDefault, { passive: false })
-  return () => paper.removeEventListener('touchstart', preventDefault)
+  pad.addEventListener('touchstart', preventDefault, { passive: false })
+  return () => pad.removeEventListener('touchstart', preventDefault)
 }
 
 type Drawing = readonly Stroke[]
@@ -156,36 +156,39 @@ type Drawing = readonly Stroke[]
  * Keeps the strokes on the pad, with an undo history that includes clearing it.
  * @param onChange called when a stroke is finished, and after any other change
  */
-function useDrawing(onChange: (lines: Drawing) => void) {
-  /** the paper after each change, the latest last */
+function useDrawing(onChange: (strokes: Drawing) => void) {
+  /** the drawing after each change, the latest last */
   const [versions, setVersions] = useState<readonly Drawing[]>([[]])
   // The ref has the current history, because several events may come before React renders again.
-  const latest = useRef(versions)
+  const latestVersions = useRef(versions)
   const setHistory = (nextVersions: readonly Drawing[]) => {
-    latest.current = nextVersions
+    latestVersions.current = nextVersions
     setVersions(nextVersions)
   }
   const getCurrentStrokes = (history: readonly Drawing[]) => history[history.length - 1]
-  const finish = () => onChange(getCurrentStrokes(latest.current))
+  const finish = () => onChange(getCurrentStrokes(latestVersions.current))
   return {
-    lines: getCurrentStrokes(versions),
+    strokes: getCurrentStrokes(versions),
     canUndo: versions.length > 1,
-    begin: (line: Stroke) =>
-      setHistory([...latest.current, [...getCurrentStrokes(latest.current), line]]),
-    extend(points: Stroke) {
-      const lines = getCurrentStrokes(latest.current)
+    begin: (stroke: Stroke) =>
       setHistory([
-        ...latest.current.slice(0, -1),
-        [...lines.slice(0, -1), [...lines[lines.length - 1], ...points]],
+        ...latestVersions.current,
+        [...getCurrentStrokes(latestVersions.current), stroke],
+      ]),
+    extend(points: Stroke) {
+      const strokes = getCurrentStrokes(latestVersions.current)
+      setHistory([
+        ...latestVersions.current.slice(0, -1),
+        [...strokes.slice(0, -1), [...strokes[strokes.length - 1], ...points]],
       ])
     },
     finish,
     undo() {
-      setHistory(latest.current.slice(0, -1))
+      setHistory(latestVersions.current.slice(0, -1))
       finish()
     },
-    replace(lines: Drawing) {
-      setHistory([...latest.current, lines])
+    replace(strokes: Drawing) {
+      setHistory([...latestVersions.current, strokes])
       finish()
     },
     restart: () => setHistory([[]]),

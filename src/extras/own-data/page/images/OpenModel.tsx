@@ -13,13 +13,14 @@ import { teachTexts as words } from './texts.ts'
  */
 export function OpenModel() {
   const { nameClass } = useDataActions()
-  const open = async (trained: TrainedModel, name: string) => {
-    if (isTextModel(trained.model))
-      throw new LabError('model', words.notAnImageModel(trained.model))
-    if (trained.layout) throw new LabError('model', tableTexts.notAnImageModel)
-    openTaughtModel(trained, name)
+  const open = async (trainedModel: TrainedModel, name: string) => {
+    if (isTextModel(trainedModel.model))
+      throw new LabError('model', words.notAnImageModel(trainedModel.model))
+    // Only a model of tabular data has a `layout`.
+    if (trainedModel.layout) throw new LabError('model', tableTexts.notAnImageModel)
+    openTaughtModel(trainedModel, name)
     if (useLab.getState().room.classes.length > 0) return
-    for (const name of trained.classNames)
+    for (const name of trainedModel.classNames)
       await nameClass(createClassKey(useLab.getState().room.classes, name), name)
   }
   return <OpenModelButton onOpen={open} />

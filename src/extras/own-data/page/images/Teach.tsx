@@ -60,16 +60,17 @@ function ImageCountTable() {
   const { classes } = room
   const friends = listSimulatedFriends(room)
   const tabs = [...room.tabs, ...friends].sort((a, b) => Number(b.self) - Number(a.self))
-  const counts = tabs.map(({ pictures }) =>
+  const countsByTab = tabs.map(({ pictures }) =>
     classes.map(({ key }) => pictures.find((other) => other.key === key)?.count ?? 0),
   )
-  const maxCount = Math.max(1, ...counts.flat())
+  const maxCount = Math.max(1, ...countsByTab.flat())
   const classTotals = classes.map((_, label) =>
-    counts.reduce((sum, tabCounts) => sum + tabCounts[label], 0),
+    countsByTab.reduce((sum, tabCounts) => sum + tabCounts[label], 0),
   )
+  // The first row has the totals of all tabs.
   const rows = [
     { name: words.all, self: false, counts: classTotals },
-    ...tabs.map(({ name, self }, i) => ({ name, self, counts: counts[i] })),
+    ...tabs.map(({ name, self }, i) => ({ name, self, counts: countsByTab[i] })),
   ]
   return (
     <Card title={words.countsTitle} help={words.countsHelp} className="teach-people" gap={8}>
@@ -86,7 +87,7 @@ function ImageCountTable() {
           header: <ClassName name={name} />,
           fractions: [
             classTotals[label] / Math.max(1, ...classTotals),
-            ...counts.map((tabCounts) => tabCounts[label] / maxCount),
+            ...countsByTab.map((tabCounts) => tabCounts[label] / maxCount),
           ],
           text: (row: number) => String(rows[row].counts[label]),
           title: (row: number) => words.countCell(rows[row].name, rows[row].counts[label], name),

@@ -119,7 +119,10 @@ function Status({
   )
 }
 
-/** Offered after a linear probe, if there is probably something to gain. */
+/**
+ * Offers to fine-tune the backbone after a linear probe (`startFrom: 'photos'`), if that will
+ * probably gain accuracy.
+ */
 function FineTuningOffer({ nextRun }: { nextRun: NextRun }) {
   const mayGain = useLab(
     ({ run, room, metrics }) =>
@@ -205,6 +208,7 @@ function TrainingProgress() {
   const actions = useActions()
   const run = useLab((state) => state.run)
   const step = useLab(({ metrics }) => metrics.maxStep)
+  // Renders again whenever the metrics change.
   useLab((state) => state.metricsVersion)
   if (!run) return null
   const { phase, config, workers, simulation } = run

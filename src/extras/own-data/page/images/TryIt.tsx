@@ -60,8 +60,10 @@ export function TryIt({ isCameraOn, onCamera }: Props) {
   const [isDrawing, setIsDrawing] = useState(false)
   // Another model may need images of another shape.
   const shape = models ? getInputShape(models.together) : undefined
+  // A model with `rowsFrom` takes embeddings from the pretrained backbone in place of pixels.
   const usesEmbeddings = models?.together.rowsFrom !== undefined
-  // The backbone takes any size.
+  // An image of another size than the model's is not used, unless it goes through the backbone,
+  // which takes any size.
   const image =
     shape && (usesEmbeddings || latestImage?.length === countImageBytes(shape)) ? latestImage : null
   const lacksBackbone = useBackbone(
@@ -75,7 +77,7 @@ export function TryIt({ isCameraOn, onCamera }: Props) {
     const scaleImage = (source: CanvasImageSource, width: number, height: number) =>
       captureModelImage(source, width, height, shape)
     await readImageFile(file, scaleImage).then(setLatestImage, async (error) =>
-      logLeftOutFiles([{ file: file.name, why: await diagnoseUnreadableFile(file, error) }]),
+      logLeftOutFiles([{ file: file.name, reason: await diagnoseUnreadableFile(file, error) }]),
     )
   }
   return (
@@ -132,7 +134,7 @@ export function TryIt({ isCameraOn, onCamera }: Props) {
             <Picture
               bytes={image}
               shape={usesEmbeddings ? getStoredImageShape(image) : shape}
-              label={words.shown}
+              label={words.shownImageLabel}
             />
           )}
           {usesEmbeddings && <BackboneNote />}
@@ -183,7 +185,12 @@ function usePredictions(
       if (!request || isPredicting.current) return
       isPredicting.current = true
       await predictWithAllModels(...request).then(
-        (predictions) => latestRequest.current?.[0] === request[0] && setPredictions(predictions),
+        (predictions) => {
+          // Predictions for an older image are still shown, but not those of other models.
+          const [requestedModels] = request
+          const [latestModels] = latestRequest.current ?? []
+          if (latestModels === requestedModels) setPredictions(predictions)
+        },
         (error: unknown) => addToLog('error', words.noAnswer(getErrorMessage(error))),
       )
       isPredicting.current = false
@@ -219,13 +226,13 @@ interface PredictionListProps {
 }
 
 function PredictionList({
-  models: { together: togetherModel, own, alone },
+  models: { together: togetherModel, own: localWeights, alone: soloWeights },
   predictions,
   aloneProgress,
   isLive,
 }: PredictionListProps) {
   const { classNames } = togetherModel
-  const hasOthers = alone !== null || aloneProgress !== null
+  const hasSoloModel = soloWeights !== null || aloneProgress !== null
   const findTopClass = (probabilities: Float32Array | null | undefined) =>
     probabilities && classNames[probabilities.indexOf(Math.max(...probabilities))]
   const [togetherClass, aloneClass] = [
@@ -235,16 +242,16 @@ function PredictionList({
   return (
     <div className="answers">
       <Prediction
-        title={hasOthers || own ? words.together : words.yourModel}
+        title={hasSoloModel || localWeights ? words.together : words.yourModel}
         classNames={classNames}
         probabilities={predictions?.together}
         isMain
       />
-      {own && (
+      {localWeights && (
         <Prediction title={words.own} classNames={classNames} probabilities={predictions?.own} />
       )}
-      {hasOthers &&
-        (alone ? (
+      {hasSoloModel &&
+        (soloWeights ? (
           <Prediction
             title={words.alone}
             classNames={classNames}
@@ -264,8 +271,8 @@ function PredictionList({
           role={isLive ? undefined : 'status'}
         >
           {togetherClass === aloneClass
-            ? words.same(togetherClass)
-            : words.differs(togetherClass, aloneClass)}
+            ? words.modelsAgree(togetherClass)
+            : words.modelsDiffer(togetherClass, aloneClass)}
         </p>
       )}
     </div>

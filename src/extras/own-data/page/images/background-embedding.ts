@@ -21,8 +21,8 @@ export function startBackgroundEmbedding(): void {
     const { backboneState } = useBackbone.getState()
     const pendingImages = listUnembeddedImages()
     useBackbone.setState({ pendingCount: pendingImages.length })
-    // Only with a second class is it known whether simulated workers will join, which rules out the
-    // backbone.
+    // The download waits for images or a second class. Only then is it known whether simulated
+    // workers will join, with whom the backbone is not used.
     const isBackboneNeeded =
       canUseBackbone(room) &&
       (pendingImages.length > 0 || (screen === 'teach' && room.classes.length > 1))

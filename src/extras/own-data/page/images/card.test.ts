@@ -22,7 +22,11 @@ const mia = createShownTab('a', 0, { name: 'Mia', pictures })
 const room = { ...createShownRoom([mia, createShownTab('b', 1), createShownTab('c', 2)]), classes }
 
 const sentence = (state: Parameters<typeof buildCardContent>[0]) => {
-  const { name, taught, others } = buildCardContent(state, model, shown)
+  const {
+    name,
+    taughtClassNames: taught,
+    otherWorkerCount: others,
+  } = buildCardContent(state, model, shown)
   return teachTexts.card.taught(name, taught, others)
 }
 

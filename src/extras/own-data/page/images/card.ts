@@ -21,14 +21,14 @@ const FONT = 'system-ui, sans-serif'
 export interface CardContent {
   /** name of this tab */
   name: string
-  /** the classes of which it had images */
-  taught: readonly string[]
-  /** the number of other workers that trained with it */
-  others: number
+  /** the classes of which this tab had images */
+  taughtClassNames: readonly string[]
+  /** the number of other workers in the run */
+  otherWorkerCount: number
   picture: Uint8Array
   shape: ImageShape
   /** the class that the model predicts for the image */
-  answer: string
+  predictedClass: string
 }
 
 /** Returns the content of this tab's card, for an image and the model's probabilities. */
@@ -41,31 +41,31 @@ export function buildCardContent(
   }: Pick<TrainedModel, 'classNames' | 'imageShape' | 'rowsFrom'>,
   { picture, probabilities }: { picture: Uint8Array; probabilities: Float32Array },
 ): CardContent {
-  const self = room.tabs.find((tab) => tab.self)
-  const keys = self?.pictures.filter(({ count }) => count > 0).map(({ key }) => key) ?? []
+  const ownTab = room.tabs.find((tab) => tab.self)
+  const ownClassKeys = ownTab?.pictures.filter(({ count }) => count > 0).map(({ key }) => key) ?? []
   // In a simulation, the first worker has this tab's images. A tab that only watched is none of the
   // run's workers.
-  const ownWorkerId = run?.simulation ? run.workers[0]?.id : self?.id
+  const ownWorkerId = run?.simulation ? run.workers[0]?.id : ownTab?.id
   return {
-    name: self?.name ?? words.you,
-    taught: room.classes
-      .filter(({ key, name }) => keys.includes(key) && classNames.includes(name))
+    name: ownTab?.name ?? words.you,
+    taughtClassNames: room.classes
+      .filter(({ key, name }) => ownClassKeys.includes(key) && classNames.includes(name))
       .map(({ name }) => name),
-    others: run?.workers.filter(({ id }) => id !== ownWorkerId).length ?? 0,
+    otherWorkerCount: run?.workers.filter(({ id }) => id !== ownWorkerId).length ?? 0,
     picture,
     shape: rowsFrom ? getStoredImageShape(picture) : imageShape,
-    answer: classNames[probabilities.indexOf(Math.max(...probabilities))],
+    predictedClass: classNames[probabilities.indexOf(Math.max(...probabilities))],
   }
 }
 
 /** Draws the card, and downloads it. */
 export async function saveCard({
   name,
-  taught,
-  others,
+  taughtClassNames,
+  otherWorkerCount,
   picture,
   shape,
-  answer,
+  predictedClass,
 }: CardContent): Promise<void> {
   const canvas = new OffscreenCanvas(WIDTH, HEIGHT)
   const context = canvas.getContext('2d')
@@ -105,15 +105,15 @@ export async function saveCard({
     context.fillText(line, left, top, textWidth)
     return top + 1.3 * size
   }
-  const belowAnswer = writeParagraph(`${answer}!`, MARGIN + 56, 64, '#4263eb', 700)
+  const belowAnswer = writeParagraph(`${predictedClass}!`, MARGIN + 56, 64, '#4263eb', 700)
   const belowCredit = writeParagraph(
-    words.taught(name, taught, others),
+    words.taught(name, taughtClassNames, otherWorkerCount),
     belowAnswer + 16,
     30,
     '#1d2129',
     600,
   )
-  writeParagraph(words.kept, belowCredit + 8, 22, '#5c6573')
+  writeParagraph(words.privacyNote, belowCredit + 8, 22, '#5c6573')
   writeParagraph(headerTexts.brand, HEIGHT - MARGIN, 20, '#5c6573', 600)
   downloadFile(`${words.file}.png`, await canvas.convertToBlob())
 }

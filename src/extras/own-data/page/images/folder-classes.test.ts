@@ -26,7 +26,7 @@ it('each subfolder of a dropped folder is a class, under its whole name', async 
       { key: null, name: `${long}cats`, folder: `${long}cats`, pictures: [Uint8Array.of(1)] },
       { key: null, name: `${long}dogs`, folder: `${long}dogs`, pictures: [Uint8Array.of(0)] },
     ],
-    leftOut: [{ file: 'pets/all.png', why: 'no class' }],
+    leftOut: [{ file: 'pets/all.png', reason: 'no class' }],
     notes: [],
   })
 })
@@ -57,7 +57,7 @@ it('reads the classes from a table among the images', async () => {
   })
   expect(result).toMatchObject({
     classes: [{ name: 'cat' }, { name: 'dog' }],
-    leftOut: [{ file: 'pets/train/3.png', why: 'no label' }],
+    leftOut: [{ file: 'pets/train/3.png', reason: 'no label' }],
     notes: ['The column label of pets/train.csv says the class of each image'],
   })
 })

@@ -66,12 +66,12 @@ export async function matchFolderClasses(
   const unclassifiedFiles = folders.unclassifiedPositions.map(
     (position): LeftOutFile => ({
       file: pictures[position].path,
-      why: folders.hasFolders ? 'no class' : 'no label',
+      reason: folders.hasFolders ? 'no class' : 'no label',
     }),
   )
   const unusedFiles = sideFiles
     .filter(({ file }) => !folders.labelFiles?.includes(file))
-    .map(({ file }): LeftOutFile => ({ file, why: 'no image' }))
+    .map(({ file }): LeftOutFile => ({ file, reason: 'no image' }))
   return {
     classes,
     leftOut: [...leftOut, ...unusedFiles, ...unclassifiedFiles],

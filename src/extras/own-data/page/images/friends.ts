@@ -33,13 +33,13 @@ export function listSimulatedFriends({
   tabs,
   classes,
 }: Pick<ShownRoom, 'tabs' | 'classes'>): Friend[] {
-  const [self, ...otherTabs] = tabs
-  if (!self || otherTabs.length > 0) return []
+  const [ownTab, ...otherTabs] = tabs
+  if (!ownTab || otherTabs.length > 0) return []
   return classes
     .filter(
       ({ key, name }) =>
         FRIEND_CLASSES.includes(name) &&
-        !self.pictures.some((classCount) => classCount.key === key && classCount.count > 0),
+        !ownTab.pictures.some((classCount) => classCount.key === key && classCount.count > 0),
     )
     .map(({ key, name }, i) => ({
       id: `friend ${name}`,

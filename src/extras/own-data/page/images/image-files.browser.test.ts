@@ -50,8 +50,8 @@ it('reads truncated JPEG files as far as they go', async () => {
   expect(pictures.map(({ path }) => path)).toEqual(['whole.jpg', 'without end.jpg'])
   expect(cutOff).toEqual(['without end.jpg'])
   expect(leftOut).toEqual([
-    { file: 'a third.jpg', why: 'cut off' },
-    { file: 'nothing.jpg', why: 'no image' },
+    { file: 'a third.jpg', reason: 'cut off' },
+    { file: 'nothing.jpg', reason: 'no image' },
   ])
 })
 
@@ -75,7 +75,7 @@ it('reads a ZIP file like the folder in it', async () => {
     ['dog', 2],
   ])
   expect([...found.classes[0].pictures[0].slice(0, 3)]).toEqual([255, 0, 0])
-  expect(found.leftOut).toEqual([{ file: 'pets/dog/notes.txt', why: 'no image' }])
+  expect(found.leftOut).toEqual([{ file: 'pets/dog/notes.txt', reason: 'no image' }])
   await expect(expandZipFiles([new File(['hello'], 'pets.zip')])).rejects.toThrow(
     /^pets\.zip: no ZIP file/,
   )

@@ -45,9 +45,9 @@ export async function expandZipFiles(files: readonly File[]): Promise<File[]> {
   const expandedFiles: File[] = []
   // A single archive of another format is refused with advice. Among other files, it is just left
   // out.
-  const archive = files.length === 1 ? /\.(?:zip|tar|tgz|gz|7z|rar)$/i : /\.zip$/i
+  const archivePattern = files.length === 1 ? /\.(?:zip|tar|tgz|gz|7z|rar)$/i : /\.zip$/i
   for (const file of files) {
-    if (!archive.test(file.name)) expandedFiles.push(file)
+    if (!archivePattern.test(file.name)) expandedFiles.push(file)
     else
       for await (const { path, read } of unpackZip(file.name, file))
         expandedFiles.push(
@@ -67,13 +67,14 @@ export async function readDroppedImages(
 ): Promise<DroppedImages & { notes: string[] }> {
   const result: DroppedImages = { pictures: [], leftOut: [], sideFiles: [], truncatedFiles: [] }
   const sizes: { width: number; height: number }[] = []
+  const keepsHighResolution = files.length <= MAX_HIGH_RESOLUTION_IMAGES
   const scaleImage: ScaleImage = (source, width, height) => {
     sizes.push({ width, height })
-    return captureImage(source, width, height, files.length <= MAX_HIGH_RESOLUTION_IMAGES)
+    return captureImage(source, width, height, keepsHighResolution)
   }
   for (const [i, file] of files.entries()) {
     const path = getDroppedFilePath(file)
-    if (isSystemFile(path)) result.leftOut.push({ file: path, why: 'no image' })
+    if (isSystemFile(path)) result.leftOut.push({ file: path, reason: 'no image' })
     else if (isPossibleLabelFile(path))
       result.sideFiles.push({
         file: path,
@@ -86,7 +87,7 @@ export async function readDroppedImages(
           bytes: await readImageFile(file, scaleImage, () => result.truncatedFiles.push(path)),
         })
       } catch (error) {
-        result.leftOut.push({ file: path, why: await diagnoseUnreadableFile(file, error) })
+        result.leftOut.push({ file: path, reason: await diagnoseUnreadableFile(file, error) })
       }
     }
     onProgress?.(i + 1)
@@ -129,13 +130,13 @@ class TruncatedImageError extends Error {}
 export async function diagnoseUnreadableFile(
   file: Blob,
   error: unknown,
-): Promise<LeftOutFile['why']> {
+): Promise<LeftOutFile['reason']> {
   if (error instanceof TruncatedImageError) return 'cut off'
-  const start = await file
+  const headerBytes = await file
     .slice(0, HEIC_HEADER_BYTES)
     .arrayBuffer()
     .catch(() => new ArrayBuffer())
-  return isHeic(new Uint8Array(start)) ? 'heic' : 'no image'
+  return isHeic(new Uint8Array(headerBytes)) ? 'heic' : 'no image'
 }
 
 export function logLeftOutFiles(

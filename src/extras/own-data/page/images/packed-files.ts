@@ -21,7 +21,7 @@ import { teachTexts } from './texts.ts'
 /**
  * The limits are low, because a page keeps all its images in memory, and stores them for a reload.
  */
-const limits = { images: 70_000, bytes: 1_000_000_000 }
+const PAGE_LIMITS = { images: 70_000, bytes: 1_000_000_000 }
 /**
  * A few plain images, such as the figures of a README, are ignored. With more, they are the data
  * set.
@@ -45,15 +45,20 @@ export async function readPackedFiles(
       MAX_OTHER_IMAGES
   )
     return null
-  const { parts, names, range, notes } = await readPackedImages(packedFiles[0].path, packedFiles, {
-    limits,
+  const {
+    parts,
+    names: classNames,
+    range: pixelRange,
+    notes,
+  } = await readPackedImages(packedFiles[0].path, packedFiles, {
+    limits: PAGE_LIMITS,
     areFilesOwners: true,
   })
   const total = parts.reduce((count, { labels }) => count + labels.length, 0)
   const leftOut = allFiles.flatMap(({ path }, i): LeftOutFile[] =>
-    isPacked[i] ? [] : [{ file: path, why: 'no image' }],
+    isPacked[i] ? [] : [{ file: path, reason: 'no image' }],
   )
-  const positionsByClass = new Map<string | null, number[]>(names.map((name) => [name, []]))
+  const positionsByClass = new Map<string | null, number[]>(classNames.map((name) => [name, []]))
   const pictures: DroppedImages['pictures'] = []
   const sizes: { width: number; height: number }[] = []
   const storePixels = (pixels: Pixels, { width, height }: (typeof sizes)[0] = pixels) => {
@@ -69,10 +74,13 @@ export async function readPackedFiles(
   for (const { file, labels, owners, readImage } of parts)
     for (const [row, label] of labels.entries()) {
       const path = `${file} row ${row}`
-      const image = label === null ? null : await readImage(row, range)
+      const image = label === null ? null : await readImage(row, pixelRange)
       const bytes = image && ('data' in image ? storePixels(image) : await decodeAndStore(image))
-      if (bytes) positionsByClass.get(label)?.push(pictures.push({ path, bytes }) - 1)
-      else leftOut.push({ file: path, why: label === null ? 'no label' : 'no image' })
+      if (bytes && positionsByClass.has(label)) {
+        positionsByClass.get(label)?.push(pictures.length)
+        pictures.push({ path, bytes })
+      }
+      if (!bytes) leftOut.push({ file: path, reason: label === null ? 'no label' : 'no image' })
       if (bytes && owners) ownerByImage.set(bytes, owners[row])
       // Every 200 images, the page gets time to show the progress.
       if (row % 200 > 0) continue
@@ -80,7 +88,7 @@ export async function readPackedFiles(
       await yieldToMessages()
     }
   const folders: FolderOfClasses = {
-    classes: names.map((name) => ({
+    classes: classNames.map((name) => ({
       name,
       folder: name,
       positions: positionsByClass.get(name) ?? [],

@@ -12,7 +12,7 @@ import { embedImage, getDatasetsUrl } from './embeddings.ts'
 export interface TaughtModels {
   /** the average of all workers' models */
   together: TrainedModel
-  /** weights of this tab's local model; null if it equals the mean */
+  /** weights of this tab's local model; null if they equal the average */
   own: Float32Array | null
   /**
    * weights trained on this tab's images alone, to show what the others contributed; null until
@@ -42,10 +42,10 @@ export const useTaughtModels = create<TaughtModelsState>()(() => ({
 /**
  * Shows a model from a file. The next training continues from it, unless it is forgotten before.
  */
-export const openTaughtModel = (trained: TrainedModel, name: string): void =>
+export const openTaughtModel = (trainedModel: TrainedModel, name: string): void =>
   useTaughtModels.setState({
-    models: { together: trained, own: null, alone: null },
-    openedModel: { name, trained },
+    models: { together: trainedModel, own: null, alone: null },
+    openedModel: { name, trained: trainedModel },
   })
 
 export const forgetOpenedModel = (): void => useTaughtModels.setState({ openedModel: null })

@@ -31,7 +31,7 @@ const BATCH_SIZE = 16
 export const buildScratchSettings = (
   classNames: string[],
   workers: number,
-  count: number,
+  imageCount: number,
   pictureSize: RunConfig['pictureSize'] = 32,
 ): RunConfigInput => ({
   model: 'cnn-tiny',
@@ -41,7 +41,7 @@ export const buildScratchSettings = (
   classNames,
   pictureSize,
   algorithm: { id: 'pr-sgd-m', localSteps: 5 },
-  trainImages: countEpochExamples(count, workers, BATCH_SIZE),
+  trainImages: countEpochExamples(imageCount, workers, BATCH_SIZE),
   schedule: 'cosine',
   evaluateEvery: 50,
   evaluateAveraged: 'always',
@@ -54,14 +54,15 @@ export const buildScratchSettings = (
 export const buildLinearProbeSettings = (
   classNames: string[],
   workers: number,
-  count: number,
+  imageCount: number,
 ): RunConfigInput => ({
-  ...buildScratchSettings(classNames, workers, count, 64),
+  ...buildScratchSettings(classNames, workers, imageCount, 64),
   startFrom: 'photos',
   model: 'logistic',
 })
 
 const FINE_TUNING_EPOCHS = 3
+const MIN_FINE_TUNING_STEPS = 40
 /** Limits the examples of all epochs together. A core needs a tenth of a second for one. */
 const MAX_FINE_TUNING_EXAMPLES = 6_000
 
@@ -69,13 +70,13 @@ const MAX_FINE_TUNING_EXAMPLES = 6_000
 export function buildFineTuningSettings(
   classNames: string[],
   workers: number,
-  count: number,
+  imageCount: number,
 ): RunConfigInput {
-  const { schedule: _, ...baseSettings } = buildScratchSettings(classNames, workers, count, 64)
+  const { schedule: _, ...baseSettings } = buildScratchSettings(classNames, workers, imageCount, 64)
   const steps = Math.max(
-    40,
+    MIN_FINE_TUNING_STEPS,
     Math.ceil(
-      Math.min(FINE_TUNING_EPOCHS * count, MAX_FINE_TUNING_EXAMPLES) / (workers * BATCH_SIZE),
+      Math.min(FINE_TUNING_EPOCHS * imageCount, MAX_FINE_TUNING_EXAMPLES) / (workers * BATCH_SIZE),
     ),
   )
   return {
@@ -95,8 +96,8 @@ export function buildFineTuningSettings(
 const MIN_IMAGES_FOR_FINE_TUNING = 500
 const GOOD_PROBE_ACCURACY = 0.95
 
-export const isWorthFineTuning = (count: number, probeAccuracy: number): boolean =>
-  count >= MIN_IMAGES_FOR_FINE_TUNING && probeAccuracy < GOOD_PROBE_ACCURACY
+export const isWorthFineTuning = (imageCount: number, probeAccuracy: number): boolean =>
+  imageCount >= MIN_IMAGES_FOR_FINE_TUNING && probeAccuracy < GOOD_PROBE_ACCURACY
 
 /** Whether the room's next run can start from the backbone. */
 export interface BackboneReadiness {
@@ -110,7 +111,7 @@ export interface BackboneReadiness {
 }
 
 export function checkBackboneReadiness({ tabs }: LabState['room']): BackboneReadiness {
-  const otherTabs = tabs.filter(({ self }) => !self)
+  const otherTabs = tabs.filter(({ self: ownTab }) => !ownTab)
   const listNames = (tabList: typeof tabs) => tabList.map(({ name }) => name)
   return {
     // Tabs of older releases announce no status, and could not even watch such a run.
@@ -157,12 +158,12 @@ export function chooseImageSize(
 ): { size: RunConfig['pictureSize']; text: string } {
   if (!wantsLargeImages) return { size: 32, text: words.smallImagesHint }
   const slowest = listTrainers(room).reduce(
-    (slowest, { name, self, largePicturesSeconds: seconds }) =>
-      seconds && seconds > slowest.seconds ? { name, self, seconds } : slowest,
-    { name: '', self: false, seconds: 0 },
+    (slowest, { name, self: isSelf, largePicturesSeconds: seconds }) =>
+      seconds && seconds > slowest.seconds ? { name, isSelf, seconds } : slowest,
+    { name: '', isSelf: false, seconds: 0 },
   )
   return slowest.seconds > MAX_TRAINING_SECONDS
-    ? { size: 32, text: words.tooSlow(slowest.self ? null : slowest.name, slowest.seconds) }
+    ? { size: 32, text: words.tooSlow(slowest.isSelf ? null : slowest.name, slowest.seconds) }
     : { size: 64, text: words.largeImagesHint(slowest.seconds) }
 }
 
@@ -173,22 +174,22 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
   const counts = classes.map(({ key, name }) => ({
     name,
     count: sumCounts(
-      trainers.flatMap(({ pictures }) => pictures.filter((ownCount) => ownCount.key === key)),
+      trainers.flatMap(({ pictures }) => pictures.filter((classCount) => classCount.key === key)),
     ),
   }))
   const emptyClasses = classes.filter((_, i) => counts[i].count === 0)
   // Whether these classes do have images, but only in tabs that would not train.
   const haveUnusedImages = emptyClasses.every(({ key }) =>
     tabs.some(({ pictures }) =>
-      pictures.some((ownCount) => ownCount.key === key && ownCount.count > 0),
+      pictures.some((classCount) => classCount.key === key && classCount.count > 0),
     ),
   )
   const names = emptyClasses.map(({ name }) => name)
   const smallClasses = counts.filter(
     ({ count }) => count > 0 && count < RECOMMENDED_IMAGES_PER_CLASS,
   )
-  const self = tabs.find((tab) => tab.self)
-  const ownCount = sumCounts(self?.pictures ?? [])
+  const ownTab = tabs.find((tab) => tab.self)
+  const ownCount = sumCounts(ownTab?.pictures ?? [])
   let blocker: string | null = null
   if (classes.length < 2) blocker = words.oneClass
   else if (emptyClasses.length > 0)

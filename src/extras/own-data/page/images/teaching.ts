@@ -2,7 +2,8 @@
  * The background work for the screen "Teach it together", where the tabs of a room train a
  * classifier on their own images. It announces this tab's image counts to the room, collects the
  * trained models, trains a "solo" model on this tab's images alone for comparison, and stores
- * everything for a reload.
+ * everything for a reload. An insight is what a worker reports beyond its metrics, such as its
+ * models. `photos` is the status of the pretrained backbone.
  */
 
 import { isActive, type ShownRoom, type ShownRun, throttle } from '../../../../app/api/base.ts'
@@ -71,18 +72,18 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
       previous.run?.id === run.id &&
       hasTrainedOnOwnImages(run)
     ) {
-      const together = useTaughtModels.getState().models?.together
-      if (together) getModelRelay(tab).share(together)
-      // No solo run follows a run from `lab run`: its shard is not among the page's images, and its
-      // worker has yet to be saved.
+      const averagedModel = useTaughtModels.getState().models?.together
+      if (averagedModel) getModelRelay(tab).share(averagedModel)
+      // There is no solo run if `lab run` has given all tabs their shards. Such a shard is not
+      // among the page's images, and the tab's worker still has to be saved.
       if (run.workers.length > 1 && !tab.doAllTabsHaveShards)
         soloRun.start(toSoloConfig(run.config), undefined, [buildOwnImageExamples(run.config)])
     }
   })
 
   const storedState = await readStoredState().catch(logIgnored('storage', 'reading stored images'))
-  for (const { bytes, row, owner } of storedState?.pictures ?? []) {
-    if (row) embeddingByImage.set(bytes, row)
+  for (const { bytes, row: embedding, owner } of storedState?.pictures ?? []) {
+    if (embedding) embeddingByImage.set(bytes, embedding)
     if (owner) ownerByImage.set(bytes, owner)
   }
   restoreOwnImages(storedState?.pictures ?? [])
@@ -130,8 +131,8 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     saveTimer = setTimeout(saveState, SYNC_DELAY_MS)
     announceCounts()
   }
-  // This subscribes first, so that the room hears of new images and of their pending embedding
-  // together.
+  // The embedding subscribes to the images first. So the announcement of new images already says
+  // that their embeddings are pending.
   startBackgroundEmbedding()
   useOwnImages.subscribe(announceAndSave)
   useBackbone.subscribe(
@@ -152,19 +153,19 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
       saveState(),
   )
 
-  let hasMeasured = false
-  let hasEntered = false
+  let hasMeasuredSpeed = false
+  let hasEnteredRoom = false
   const handleRoomChange = (state: LabState, previousClasses: readonly TaughtClass[]) => {
     const { room } = state
-    if (!hasEntered && room.phase === 'open') {
-      hasEntered = true
+    if (!hasEnteredRoom && room.phase === 'open') {
+      hasEnteredRoom = true
       if (storedState && isStoredRoom(room) && room.classes.length === 0 && room.tabs.length === 1)
         restoreClasses(coordinator, storedState)
     }
     if (room.classes === previousClasses) return
     announceAndSave()
-    if (room.classes.length > 0 && !hasMeasured) {
-      hasMeasured = true
+    if (room.classes.length > 0 && !hasMeasuredSpeed) {
+      hasMeasuredSpeed = true
       // Measures how long this tab would train on large images, on the CPU, which every device has.
       const largeImageConfig = parseRunConfig({
         ...buildScratchSettings(['one', 'another'], 1, 100, 64),
@@ -265,12 +266,13 @@ function showReportedModels({ runId: id, models }: ReturnType<typeof useInsight.
  * Shows the model of a run in which this tab did not train. A reloaded tab may have it already, and
  * then keeps its local and solo models too.
  */
-export function receiveImageModel(together: TrainedModel): void {
+export function receiveImageModel(averagedModel: TrainedModel): void {
   const knownWeights = useTaughtModels.getState().models?.together.weights
   const isKnown =
-    knownWeights?.length === together.weights.length &&
-    knownWeights.every((weight, i) => weight === together.weights[i])
-  if (!isKnown) useTaughtModels.setState({ models: { together, own: null, alone: null } })
+    knownWeights?.length === averagedModel.weights.length &&
+    knownWeights.every((weight, i) => weight === averagedModel.weights[i])
+  if (!isKnown)
+    useTaughtModels.setState({ models: { together: averagedModel, own: null, alone: null } })
 }
 
 /** Returns whether this run has trained a model on this tab's images. */

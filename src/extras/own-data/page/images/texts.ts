@@ -99,7 +99,7 @@ export const teachTexts = {
     `${sentence}. Rename one folder, or put their pictures together.`,
   tooManyClasses: (count: number, max: number) =>
     `With this folder there would be ${count} classes, and a model can learn ${max} at most.`,
-  more: (count: number) => `and ${count.toLocaleString('en-US')} more`,
+  moreThumbnails: (count: number) => `and ${count.toLocaleString('en-US')} more`,
   thumbnailsLabel: (name: string) => `Your pictures of ${name}`,
   removedPicture: (name: string) => `Removed a picture of ${name}.`,
   removeHint: 'Remove this picture',
@@ -150,7 +150,7 @@ export const teachTexts = {
     fineTune: 'Fine-tune the photo network',
     fineTuneHelp:
       'You have enough pictures to adapt the network itself (LoRA). That often mends some mistakes, and takes a few minutes.',
-    again: 'Try again',
+    tryAgain: 'Try again',
     embedding: (count: number) => `Looking at ${formatPictureCount(count)}…`,
     cancel: 'Cancel',
     waitingForEmbeddings: (self: boolean, others: readonly string[]) =>
@@ -170,15 +170,15 @@ export const teachTexts = {
   tryEmpty: 'After training, show the model something here and see what it says.',
   tryFile: 'A picture to try',
   picture: 'Picture',
-  shown: 'the picture that the models see',
+  shownImageLabel: 'the picture that the models see',
   noAnswer: (reason: string) => `The model cannot answer: ${reason}`,
   yourModel: 'Your model',
   together: 'Taught together',
   own: 'This tab’s model',
   alone: 'Your pictures alone',
   aloneTraining: 'For comparison, another model is now learning from your pictures alone.',
-  same: (name: string) => `Both say ${name}.`,
-  differs: (together: string, alone: string) =>
+  modelsAgree: (name: string) => `Both say ${name}.`,
+  modelsDiffer: (together: string, alone: string) =>
     `Without the others, your model would have said ${alone} instead of ${together}.`,
 
   card: {
@@ -190,7 +190,7 @@ export const teachTexts = {
       taught.length === 0
         ? `${name} learned this from ${others} ${others === 1 ? 'other' : 'others'}.`
         : `${name} taught ${formatList(taught)}${others === 0 ? '' : ` to ${others} ${others === 1 ? 'other' : 'others'}`}.`,
-    kept: 'No picture left this device.',
+    privacyNote: 'No picture left this device.',
     noCanvas: 'this browser cannot draw pictures',
   },
   exportHeading: 'Take it along',

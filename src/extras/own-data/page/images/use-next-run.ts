@@ -46,7 +46,7 @@ export function useNextRun(onStart: () => void) {
     const startPromise = openedModel
       ? actions.startFrom(openedModel.trained, config)
       : actions.start(config, listSimulatedFriends(room).length > 0)
-    // A refusal appears as a notice.
+    // If the host refuses the run, the user sees a notice, so the error is ignored here.
     startPromise.then(forgetOpenedModel, logIgnored('run', 'starting a run'))
   }
   // Training waits for the images that tabs are still embedding, and then begins by itself.
@@ -83,6 +83,7 @@ function useBackboneChoice(openedModel?: TrainedModel) {
   const { tabsWithoutBackbone, busyTabs } = checkBackboneReadiness(room)
   const isAvailable =
     canUseBackbone(room) && localStatus !== 'missing' && tabsWithoutBackbone.length === 0
+  // A model with `rowsFrom` was trained on the backbone's embeddings.
   const isUsed = openedModel ? openedModel.rowsFrom !== undefined : isAvailable && isWanted
   return {
     localStatus,

@@ -38,11 +38,14 @@ export function Columns() {
   const allColumns = tabs.flatMap(({ outline }) => outline.columns)
   const possibleLabels = allColumns.filter(({ kind }) => kind === 'number' || kind === 'category')
   const findColumn = createNameLookup(possibleLabels)
-  const labelVersions = possibleLabels.filter(
+  const labelColumnInEachTable = possibleLabels.filter(
     ({ name }) => toNameKey(name) === toNameKey(choice.label),
   )
-  const canBeEither = labelVersions.every(({ kind, categories }) => kind === 'number' && categories)
+  const canBeClassOrNumber = labelColumnInEachTable.every(
+    ({ kind, categories }) => kind === 'number' && categories,
+  )
   const isNumber = choice.isNumber ?? match.selection?.label.kind === 'number'
+  // columns that some tables lack, or in which the tables have different kinds
   const mismatchedColumns = match.leftOut.filter(
     ({ why }) => why === 'lacking' || why === 'differs',
   )
@@ -61,9 +64,9 @@ export function Columns() {
               findColumn(column.name) === column ? [column.name] : [],
             )}
           />
-          {canBeEither && (
+          {canBeClassOrNumber && (
             <Choice
-              label={words.as}
+              label={words.targetKindLabel}
               options={words.kinds}
               value={isNumber ? 'number' : 'class'}
               onChange={(kind) => chooseColumns({ ...choice, isNumber: kind === 'number' })}
@@ -119,14 +122,14 @@ function Audit({ tabs, selection }: { tabs: readonly NamedOutline[]; selection: 
 function FeatureColumnList({
   choice,
   match,
-  order,
+  order: columnsInOrder,
 }: {
   choice: ColumnChoice
   match: TableMatch
   order: readonly { name: string }[]
 }) {
   const { chooseColumns } = useDataActions()
-  const [showsAll, showAll] = useState(false)
+  const [showsAll, setShowsAll] = useState(false)
   const tabTable = useOwnTable((state) => state.tabTable)
   const rangeByKey = useMemo(
     () =>
@@ -137,15 +140,15 @@ function FeatureColumnList({
     ...match.usedColumns,
     ...match.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
   ])
-  const columns = [...new Set(order.flatMap(({ name }) => findColumn(name) ?? []))]
+  const columns = [...new Set(columnsInOrder.flatMap(({ name }) => findColumn(name) ?? []))]
   const setColumnUsed = (name: string, isUsed: boolean) => {
-    const [ignored, kept] = [choice.ignored, choice.kept].map((names = []) =>
+    const [otherIgnoredNames, otherKeptNames] = [choice.ignored, choice.kept].map((names = []) =>
       names.filter((other) => toNameKey(other) !== toNameKey(name)),
     )
     chooseColumns({
       ...choice,
-      ignored: isUsed ? ignored : [...ignored, name],
-      kept: isUsed ? [...kept, name] : kept,
+      ignored: isUsed ? otherIgnoredNames : [...otherIgnoredNames, name],
+      kept: isUsed ? [...otherKeptNames, name] : otherKeptNames,
     })
   }
   const describe = (column: SelectedColumn | LeftOutColumn) => {
@@ -156,8 +159,8 @@ function FeatureColumnList({
   }
   return (
     <>
-      <Stack className="table-columns" role="group" aria-label={words.from} gap={6}>
-        <h3>{words.from}</h3>
+      <Stack className="table-columns" role="group" aria-label={words.featuresHeading} gap={6}>
+        <h3>{words.featuresHeading}</h3>
         {columns.slice(0, showsAll ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
           <Checkbox
             key={column.name}
@@ -176,7 +179,7 @@ function FeatureColumnList({
         ))}
       </Stack>
       {!showsAll && columns.length > INITIALLY_SHOWN_COLUMNS && (
-        <button type="button" className="plain more" onClick={() => showAll(true)}>
+        <button type="button" className="plain more" onClick={() => setShowsAll(true)}>
           {words.showAll(columns.length)}
         </button>
       )}

@@ -24,10 +24,10 @@ const words = tableTexts.findings
 const MAX_COLUMNS_SHOWN = 6
 
 export function Findings() {
-  const { trained, findings } = useTableResults()
+  const { trained: trainedModel, findings } = useTableResults()
   const container = useRef<HTMLDivElement>(null)
   const readyFindings = findings === 'under way' ? null : findings
-  const result = readyFindings ?? trained
+  const result = readyFindings ?? trainedModel
   const shownResult = useRef(result)
   // A new result is scrolled into view, because narrow screens show it below the button that was
   // pressed.
@@ -36,8 +36,8 @@ export function Findings() {
       container.current?.scrollIntoView({ block: 'start' })
     shownResult.current = result
   }, [result])
-  if (!trained) return <Card title={words.title} empty={words.empty} />
-  const isRegression = isRegressionLayout(trained.layout)
+  if (!trainedModel) return <Card title={words.title} empty={words.empty} />
+  const isRegression = isRegressionLayout(trainedModel.layout)
   return (
     <Stack ref={container} gap={12} className="table-findings">
       {findings && (
@@ -46,13 +46,15 @@ export function Findings() {
             {readyFindings
               ? words.verdict(
                   readyFindings.all,
-                  trained.layout.label.name,
+                  trainedModel.layout.label.name,
                   isRegression,
                   readyFindings.owners.length === 1,
                 )
               : words.comparing}
           </p>
-          {readyFindings && <p className="dim">{words.basis(readyFindings.all, isRegression)}</p>}
+          {readyFindings && (
+            <p className="dim">{words.testDetails(readyFindings.all, isRegression)}</p>
+          )}
           {readyFindings && readyFindings.owners.length > 1 && (
             <OwnerScoreTable owners={readyFindings.owners} isRegression={isRegression} />
           )}
@@ -83,6 +85,7 @@ function Metrics() {
     run?.phase === 'finished' && run.config.table ? run.config : null,
   )
   const metrics = useLab((state) => state.metrics)
+  // The metrics are changed in place, so their version triggers the rendering.
   useLab((state) => state.metricsVersion)
   const isSimulated = useLab(({ run }) => Boolean(run?.simulation))
   const result = config && findLatestResult(metrics)

@@ -54,6 +54,7 @@ export function TableFile() {
           onChange={(files) => void openTables(files)}
           inputProps={{
             'aria-label': words.choose,
+            // Without this reset, choosing the same file again would do nothing.
             onClick: ({ currentTarget }) => {
               currentTarget.value = ''
             },
@@ -140,10 +141,14 @@ function Credit({ example: { credit, license }, file }: { example: ExampleTable;
 }
 
 /**
- * Selects how the rows are divided among owners, and whether this tab simulates all of them or is
- * one.
+ * Selects how the rows are divided among owners, and whether this tab simulates all owners or holds
+ * the rows of only one.
  */
-function OwnerSelector({ source: { owners, only } }: { source: ChosenFiles }) {
+function OwnerSelector({
+  source: { owners: ownerColumn, only: ownOwnerName },
+}: {
+  source: ChosenFiles
+}) {
   const { fileTables, ownerTables } = useOwnTable()
   const columns = useMemo(
     () => (fileTables.length === 1 ? listOwnerColumns(fileTables[0]) : null),
@@ -154,7 +159,7 @@ function OwnerSelector({ source: { owners, only } }: { source: ChosenFiles }) {
       {columns && (
         <NativeSelect
           label={words.owners}
-          value={owners}
+          value={ownerColumn}
           onChange={({ currentTarget }) => divideTable({ owners: currentTarget.value })}
           data={[
             { value: '', label: words.undivided },
@@ -165,8 +170,8 @@ function OwnerSelector({ source: { owners, only } }: { source: ChosenFiles }) {
       )}
       {ownerTables.length > 1 && (
         <NativeSelect
-          label={words.only}
-          value={only}
+          label={words.ownShareLabel}
+          value={ownOwnerName}
           onChange={({ currentTarget }) => divideTable({ only: currentTarget.value })}
           data={[{ value: '', label: words.all }, ...new Set(ownerTables.map(({ name }) => name))]}
         />
@@ -177,19 +182,22 @@ function OwnerSelector({ source: { owners, only } }: { source: ChosenFiles }) {
 
 /** A form that reads the file again with other missing values, column types or another sheet. */
 function ReadOptionsForm({ source }: { source: ChosenFiles }) {
-  const [fields, setFields] =
+  const [options, setOptions] =
     useState<Pick<ChosenFiles, 'missing' | 'notMissing' | 'sheet' | 'types'>>(source)
-  const { missing, notMissing = '', sheet, types = [] } = fields
+  const { missing, notMissing = '', sheet, types = [] } = options
   const names = useOwnTable(({ fileTables }) => fileTables)[0].columns.map(({ name }) => name)
   const [selectedName, selectName] = useState('')
   const name = names.includes(selectedName) ? selectedName : names[0]
   const setType = (value: string) => {
     const newEntry = columnTypes.flatMap((type) => (type === value ? [{ name, type }] : []))
-    setFields({ ...fields, types: [...types.filter((other) => other.name !== name), ...newEntry] })
+    setOptions({
+      ...options,
+      types: [...types.filter((other) => other.name !== name), ...newEntry],
+    })
   }
   return (
     <details>
-      <summary>{words.more}</summary>
+      <summary>{words.readOptions}</summary>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -201,7 +209,9 @@ function ReadOptionsForm({ source }: { source: ChosenFiles }) {
             label={words.missing}
             description={words.missingHelp}
             value={missing}
-            onChange={({ currentTarget }) => setFields({ ...fields, missing: currentTarget.value })}
+            onChange={({ currentTarget }) =>
+              setOptions({ ...options, missing: currentTarget.value })
+            }
           />
           <TextInput
             w="100%"
@@ -209,7 +219,7 @@ function ReadOptionsForm({ source }: { source: ChosenFiles }) {
             description={words.notMissingHelp}
             value={notMissing}
             onChange={({ currentTarget }) =>
-              setFields({ ...fields, notMissing: currentTarget.value })
+              setOptions({ ...options, notMissing: currentTarget.value })
             }
           />
           <Group gap={8} grow w="100%">
@@ -230,7 +240,9 @@ function ReadOptionsForm({ source }: { source: ChosenFiles }) {
             <TextInput
               label={words.sheet}
               value={sheet}
-              onChange={({ currentTarget }) => setFields({ ...fields, sheet: currentTarget.value })}
+              onChange={({ currentTarget }) =>
+                setOptions({ ...options, sheet: currentTarget.value })
+              }
             />
           )}
           <Button type="submit" variant="default">

@@ -21,17 +21,17 @@ const words = tableTexts.train
 /** The button that starts training, its progress, and who takes part. */
 export function TrainTables() {
   const actions = useActions()
-  const { tabs, match, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
+  const { tabs, match: tableMatch, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
   const run = useLab((state) => state.run)
   const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
   const hasTable = useOwnTable(({ tabTable }) => tabTable !== null)
   const isTrained = useTableResults(({ trained }) => trained !== null)
   const [model, setModel] = useState<keyof typeof words.models>('')
   const [isPrivate, setPrivate] = useState(false)
-  const workers = match?.members.length ?? 0
+  const workerCount = tableMatch?.members.length ?? 0
   const isRunning: boolean = isActive(run)
-  // A refusal appears as a notice.
   const { learnFromTables } = useDataActions()
+  // If the host refuses the run, the user sees a notice, so the error is ignored here.
   const start = () =>
     void learnFromTables({ model: model || undefined, isPrivate }).catch(
       logIgnored('run', 'starting a run'),
@@ -39,13 +39,13 @@ export function TrainTables() {
   const describePrivacy = () => {
     if (isSimulated) return words.simulated
     if (isMasked) return words.masked
-    if (workers === 2) return words.twoTables
-    if (workers > 2) return words.noMasks
+    if (workerCount === 2) return words.twoTables
+    if (workerCount > 2) return words.noMasks
     return hasTable && words.aloneHint
   }
   const privacyNote = describePrivacy()
-  const firstRunLabel = workers > 1 ? words.together : words.alone
-  const startLabel = isTrained ? words.again : firstRunLabel
+  const firstRunLabel = workerCount > 1 ? words.together : words.alone
+  const startLabel = isTrained ? words.trainAgain : firstRunLabel
   const handleStart = isAgreeing ? undefined : start
   return (
     <section className="card table-training" aria-label={words.title}>
@@ -56,7 +56,9 @@ export function TrainTables() {
         variant={isRunning ? 'default' : 'filled'}
         leftSection={isRunning ? <SquareIcon /> : <PlayIcon />}
         disabled={
-          isRunning ? isLockedByOther && !run?.simulation : isLockedByOther || !match?.selection
+          isRunning
+            ? isLockedByOther && !run?.simulation
+            : isLockedByOther || !tableMatch?.selection
         }
         aria-disabled={isAgreeing}
         onClick={isRunning ? actions.stop : handleStart}
@@ -72,7 +74,7 @@ export function TrainTables() {
           </p>
         ))}
         {isLockedByOther && <p className="dim">{teachTexts.teacherStarts}</p>}
-        {match?.problem && <p className="problem">{match.problem}</p>}
+        {tableMatch?.problem && <p className="problem">{tableMatch.problem}</p>}
         {run?.config.dataset === 'own-table' && run.phase === 'failed' && (
           <p className="problem">{run.message}</p>
         )}
@@ -103,8 +105,8 @@ export function TrainTables() {
           </Group>
         ))}
       </ul>
-      {workers > 0 &&
-        match?.exclusionNotes.map((sentence) => (
+      {workerCount > 0 &&
+        tableMatch?.exclusionNotes.map((sentence) => (
           <p key={sentence} className="note warn">
             {sentence}
           </p>
@@ -118,6 +120,7 @@ export function TrainTables() {
 function TrainingProgress() {
   const run = useLab((state) => state.run)
   const step = useLab(({ metrics }) => metrics.maxStep)
+  // Renders again whenever the metrics change.
   useLab((state) => state.metricsVersion)
   if (!run) return null
   const fraction = step / run.config.steps

@@ -25,33 +25,33 @@ import { ShareBars } from './Findings.tsx'
 import { useTableResults } from './learning.ts'
 import { tableTexts } from './texts.ts'
 
-const words = tableTexts.trial
+const words = tableTexts.tryRow
 
 /** The fields of further columns are shown only after a click. */
 const INITIALLY_SHOWN_COLUMNS = 8
 const MAX_CLASSES_SHOWN = 5
 
 /** A form for one row, with the model's prediction, and buttons that save the model. */
-export function TryRow({ trained }: { trained: TableModel }) {
-  const { layout } = trained
+export function TryRow({ trained: trainedModel }: { trained: TableModel }) {
+  const { layout } = trainedModel
   const findings = useTableResults((state) => state.findings)
   const [cells, setCells] = useState<ReadonlyMap<string, string>>(new Map())
-  const [showsAll, showAll] = useState(false)
+  const [showsAll, setShowsAll] = useState(false)
   const { row, problems } = useMemo(() => parseFormRow(layout, cells), [layout, cells])
-  const prediction = usePrediction(trained, row)
+  const prediction = usePrediction(trainedModel, row)
   // If not all columns are shown, the most important ones come first.
   const findColumn = createNameLookup(layout.columns)
   const hasManyColumns = layout.columns.length > INITIALLY_SHOWN_COLUMNS
   const columns =
     hasManyColumns && findings && findings !== 'under way'
-      ? findings.columns.flatMap(({ name }) => findColumn(name) ?? [])
+      ? findings.columns.flatMap(({ name: fileName }) => findColumn(fileName) ?? [])
       : layout.columns
-  const name = buildRunFileName(layout.label.name, Date.now())
+  const fileName = buildRunFileName(layout.label.name, Date.now())
   return (
     <Card title={words.title} help={words.help} gap={10}>
       <section className="table-answer" aria-label={words.answer(layout.label.name)}>
         <h3>{words.answer(layout.label.name)}</h3>
-        <Prediction prediction={problems.size > 0 ? null : prediction} trained={trained} />
+        <Prediction prediction={problems.size > 0 ? null : prediction} trained={trainedModel} />
       </section>
       <div className="table-fields">
         {columns.slice(0, showsAll ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
@@ -65,7 +65,7 @@ export function TryRow({ trained }: { trained: TableModel }) {
         ))}
       </div>
       {hasManyColumns && !showsAll && (
-        <button type="button" className="plain more" onClick={() => showAll(true)}>
+        <button type="button" className="plain more" onClick={() => setShowsAll(true)}>
           {tableTexts.columns.showAll(columns.length)}
         </button>
       )}
@@ -75,7 +75,7 @@ export function TryRow({ trained }: { trained: TableModel }) {
           <Button
             variant="light"
             leftSection={<DownloadIcon />}
-            onClick={() => void saveModelPage(name, trained)}
+            onClick={() => void saveModelPage(fileName, trainedModel)}
           >
             {teachTexts.page}
           </Button>
@@ -83,7 +83,9 @@ export function TryRow({ trained }: { trained: TableModel }) {
         <Button
           variant="default"
           leftSection={<DownloadIcon />}
-          onClick={() => downloadFile(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}
+          onClick={() =>
+            downloadFile(`${fileName}.safetensors`, new Blob([writeSafetensors(trainedModel)]))
+          }
         >
           safetensors
         </Button>
@@ -92,18 +94,18 @@ export function TryRow({ trained }: { trained: TableModel }) {
   )
 }
 
-function usePrediction(trained: TableModel, row: Table): RowPrediction | null {
+function usePrediction(trainedModel: TableModel, row: Table): RowPrediction | null {
   const [prediction, setPrediction] = useState<RowPrediction | null>(null)
   useEffect(() => {
     let isCurrent = true
-    predictTableRows(trained, row).then(
+    predictTableRows(trainedModel, row).then(
       ([first]) => isCurrent && setPrediction(first),
       (error: unknown) => addToLog('error', teachTexts.noAnswer(getErrorMessage(error))),
     )
     return () => {
       isCurrent = false
     }
-  }, [trained, row])
+  }, [trainedModel, row])
   return prediction
 }
 

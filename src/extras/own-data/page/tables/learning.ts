@@ -27,8 +27,8 @@ interface TableResults {
 export const useTableResults = create<TableResults>()(() => ({ trained: null, findings: null }))
 
 /** Shows the model of a run in which this tab did not train. */
-export const receiveTableModel = (trained: TableModel): void =>
-  useTableResults.setState({ trained, findings: null })
+export const receiveTableModel = (trainedModel: TableModel): void =>
+  useTableResults.setState({ trained: trainedModel, findings: null })
 
 export function startTableSync(tab: Tab): void {
   syncNextTables(tab)
@@ -38,20 +38,22 @@ export function startTableSync(tab: Tab): void {
     if (run?.phase !== 'finished' || !isActive(previous.run) || previous.run.id !== run.id) return
     const insight = useInsight.getState()
     const [reportedModels] = insight.runId === run.id ? insight.models.values() : []
-    const trained = reportedModels && buildShownModel(run, reportedModels.averaged)
-    if (!trained || !isTableModel(trained)) return
-    if (!run.simulation) getModelRelay(tab).share(trained)
+    const trainedModel = reportedModels && buildShownModel(run, reportedModels.averaged)
+    if (!trainedModel || !isTableModel(trainedModel)) return
+    if (!run.simulation) getModelRelay(tab).share(trainedModel)
     const tables = getWorkerTables(run.simulation ? run.config.workers : null)
-    useTableResults.setState({ trained, findings: tables && 'under way' })
+    useTableResults.setState({ trained: trainedModel, findings: tables && 'under way' })
     comparisonAbort?.abort()
     comparisonAbort = new AbortController()
     if (!tables) return
     inThread(
-      (jobs) => jobs.compareAloneAndTogether(trained, run.config, tables),
+      (jobs) => jobs.compareAloneAndTogether(trainedModel, run.config, tables),
       comparisonAbort.signal,
     ).then(
       (findings) =>
-        useTableResults.setState((current) => (current.trained === trained ? { findings } : {})),
+        useTableResults.setState((current) =>
+          current.trained === trainedModel ? { findings } : {},
+        ),
       (error: unknown) => {
         useTableResults.setState({ findings: null })
         addToLog('error', tableTexts.findings.failed(getErrorMessage(error)))

@@ -44,13 +44,13 @@ export const ROUND_ROBIN = ' '
 export interface ChosenFiles {
   /** one, or one for each simulated owner */
   files: readonly File[]
-  /** name of the example that it is; null for somebody's own */
+  /** the name of the example table; null for the user's own files */
   example: string | null
   /** more spellings of "missing", with semicolons between them */
   missing: string
   /**
-   * words that never count as missing, with semicolons between them. This field and the next two
-   * are absent in what release 0.1.0 stored, which is read by that release's rules
+   * Words that never count as missing, with semicolons between them. Release 0.1.0 did not store
+   * this field and the next two; such a source is read by that release's rules.
    */
   notMissing?: string
   types?: CellOptions['types']
@@ -199,19 +199,19 @@ export const listOwnerColumns = (table: Table): { name: string; owners: string[]
   )
 
 function deriveTables(source: ChosenFiles, fileTables: readonly Table[]): OwnTable {
-  const [first] = fileTables
-  const column =
-    fileTables.length === 1 ? createNameLookup(first.columns)(source.owners) : undefined
-  const owners =
-    column && listOwnerColumns(first).find(({ name }) => name === source.owners)?.owners
+  const [firstTable] = fileTables
+  const ownerColumn =
+    fileTables.length === 1 ? createNameLookup(firstTable.columns)(source.owners) : undefined
+  const ownerNames =
+    ownerColumn && listOwnerColumns(firstTable).find(({ name }) => name === source.owners)?.owners
   const isRoundRobin = fileTables.length === 1 && source.owners === ROUND_ROBIN
   let ownerTables = fileTables
-  if (owners) ownerTables = splitTableByOwner(first, column, owners)
-  else if (isRoundRobin) ownerTables = splitTableRoundRobin(first, [1, 2, 3].map(words.part))
+  if (ownerNames) ownerTables = splitTableByOwner(firstTable, ownerColumn, ownerNames)
+  else if (isRoundRobin) ownerTables = splitTableRoundRobin(firstTable, [1, 2, 3].map(words.part))
   const chosenTable = ownerTables.find(({ name }) => name === source.only)
-  const undividedTable = owners
-    ? { ...first, columns: first.columns.filter((other) => other !== column) }
-    : first
+  const undividedTable = ownerNames
+    ? { ...firstTable, columns: firstTable.columns.filter((other) => other !== ownerColumn) }
+    : firstTable
   return {
     source,
     fileTables,

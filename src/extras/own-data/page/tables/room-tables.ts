@@ -56,7 +56,8 @@ export function syncNextTables(tab: Tab): void {
    */
   let lastInputs = ''
   const update = () => {
-    const { tabs: aboutByTab, columns, assignment } = coordinator.getState()
+    const { tabs: presenceByTab, columns, assignment } = coordinator.getState()
+    // the tab that has asked for the sums of column statistics, while they are being added up
     const { requester } = tableSums
     const names = room.getState().tabs.map(({ name }) => name)
     const inputs = JSON.stringify([
@@ -64,7 +65,7 @@ export function syncNextTables(tab: Tab): void {
       assignment,
       requester,
       names,
-      [...aboutByTab.values()].map(({ table, busy, keepsTo }) => [table, busy, keepsTo]),
+      [...presenceByTab.values()].map(({ table, busy, keepsTo }) => [table, busy, keepsTo]),
     ])
     if (inputs === lastInputs) return
     lastInputs = inputs

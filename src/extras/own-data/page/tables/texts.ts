@@ -48,7 +48,7 @@ export const tableTexts = {
     tooLargeToStore: 'It is too large for the browser to keep, so choose it again after a reload.',
     examples: 'Or try an example',
     save: 'Save this file',
-    more: 'Missing values, column types and sheets',
+    readOptions: 'Missing values, column types and sheets',
     missing: 'Also counts as missing',
     missingHelp:
       'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
@@ -64,7 +64,7 @@ export const tableTexts = {
     roundRobin: 'Into three parts, in turns',
     byColumn: (name: string) => `By ${name}`,
     part: (number: number) => `Part ${number}`,
-    only: 'This tab has',
+    ownShareLabel: 'This tab has',
     all: 'All of them',
   },
 
@@ -72,9 +72,9 @@ export const tableTexts = {
     title: 'Columns',
     help: 'The same choice holds for every tab. Columns are matched by name, in any order and letter case.',
     label: 'Predict',
-    as: 'What is predicted',
+    targetKindLabel: 'What is predicted',
     kinds: { class: 'a class', number: 'a number' },
-    from: 'From',
+    featuresHeading: 'From',
     numbers: (min: number, max: number) => `${formatNumber(min)} to ${formatNumber(max)}`,
     dates: (first: string, last: string) => `${first} to ${last}`,
     categories: (names: readonly string[]) =>
@@ -92,7 +92,7 @@ export const tableTexts = {
     title: 'Training',
     alone: 'Train',
     together: 'Train together',
-    again: 'Train again',
+    trainAgain: 'Train again',
     agreeing: 'Agreeing on columns and scales…',
     training: (workers: number, fraction: number) =>
       `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${formatWholePercent(fraction)}`,
@@ -138,7 +138,7 @@ export const tableTexts = {
         ? `${subject} is off by ${aloneScore} on ${quoteName(label)}, on average; together by ${togetherScore}.`
         : `${subject} gets ${quoteName(label)} right for ${aloneScore} of new rows; together for ${togetherScore}.`
     },
-    basis: ({ rows: count, guessing, alone, isSignificant }: Comparison, isNumber: boolean) =>
+    testDetails: ({ rows: count, guessing, alone, isSignificant }: Comparison, isNumber: boolean) =>
       [
         `Tested on ${formatRows(count)} that were set aside.`,
         isNumber
@@ -159,7 +159,7 @@ export const tableTexts = {
     toDashboard: 'See what it cost in bytes, or try another method, on the dashboard',
   },
 
-  trial: {
+  tryRow: {
     title: 'Try a new row',
     help: 'An empty field counts as missing.',
     unknown: 'unknown',

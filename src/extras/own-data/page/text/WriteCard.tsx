@@ -44,11 +44,11 @@ function useModelOptions(run: ShownRun | null): ModelOption[] {
       buildModel: () => toTrainedModel(run.config, firstWorkerModels.averaged),
     })
     if (run.workers.length > 1)
-      for (const [rank, { own }] of [...models].sort(([a], [b]) => a - b))
+      for (const [rank, { own: localWeights }] of [...models].sort(([a], [b]) => a - b))
         options.push({
           value: String(rank),
           label: words.localModelOf(run.workers[rank]?.name ?? pageTexts.worker(rank)),
-          buildModel: () => toTrainedModel(run.config, own),
+          buildModel: () => toTrainedModel(run.config, localWeights),
         })
   }
   if (openedModel)
@@ -71,8 +71,8 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         <OpenModelButton onOpen={openLanguageModel} />
       </Group>
     )
-  const beginning = typedPrompt ?? (run?.config.dataset === 'own-texts' ? '' : words.example)
-  const start = () => void startWriting(selectedOption.buildModel(), beginning)
+  const prompt = typedPrompt ?? (run?.config.dataset === 'own-texts' ? '' : words.example)
+  const start = () => void startWriting(selectedOption.buildModel(), prompt)
   return (
     <Card title={words.write} help={words.writeHelp} gap={8}>
       <Textarea
@@ -81,7 +81,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         autosize
         minRows={1}
         maxRows={6}
-        value={beginning}
+        value={prompt}
         onChange={(event) => updateWriting({ beginning: event.currentTarget.value })}
       />
       <Group gap="8px 14px">

@@ -30,10 +30,11 @@ const selectEvaluationCount = ({ evaluationCount }: MetricsStore) => evaluationC
 const NO_SAMPLES: readonly TextSample[] = []
 
 export default function Writing() {
-  // Until the next run begins, the last one may have learned from images.
+  // The run on screen may still be an earlier one that learned from images, which this view
+  // ignores.
   const run = useLab(({ run }) => (run && isText(run.config.dataset) ? run : null))
-  // What a recording has kept: null if it has no samples, and undefined if the run is not a
-  // recording.
+  // The insight (text samples and other extras) that a replayed recording contains: null if it has
+  // none, and undefined if the run is not a replay.
   const recordedInsight = useLab(({ replay }) => replay?.insight)
   const liveSamples = useInsight(({ runId: insightRunId, insight }) =>
     insightRunId === run?.id ? (insight.texts ?? NO_SAMPLES) : NO_SAMPLES,
@@ -116,7 +117,11 @@ interface SampleProps {
  * The samples of the averaged model and of a worker's local model after one step, each with its
  * test loss in bits per character, and with the rank of the run's canary if it has one.
  */
-function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics }: SampleProps) {
+function Sample({
+  sample: { step, rank, own: localText, averaged: averagedText, exposure },
+  run,
+  metrics,
+}: SampleProps) {
   const evaluations = metrics.workers.get(rank)?.evaluations
   const row = evaluations?.findRow('step', step) ?? -1
   const renderLoss = (column: 'loss' | 'averagedLoss') => {
@@ -138,17 +143,19 @@ function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics 
       <div className="sample-text">
         <h4>
           {run.workers.length > 1 ? words.averagedModel : name} {renderLoss('averagedLoss')}
-          {run.workers.length > 1 && own === null && <span className="dim"> · {words.same}</span>}
+          {run.workers.length > 1 && localText === null && (
+            <span className="dim"> · {words.same}</span>
+          )}
         </h4>
-        <p dir="auto">{averaged}</p>
+        <p dir="auto">{averagedText}</p>
         {renderExposure(exposure?.averaged)}
       </div>
-      {own !== null && (
+      {localText !== null && (
         <div className="sample-text">
           <h4>
             <Marker rank={rank} /> {words.localModelOf(name)} {renderLoss('loss')}
           </h4>
-          <p dir="auto">{own}</p>
+          <p dir="auto">{localText}</p>
           {renderExposure(exposure?.own)}
         </div>
       )}

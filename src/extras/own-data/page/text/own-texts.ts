@@ -39,8 +39,8 @@ export interface OwnTexts {
 const noTexts: OwnTexts = { typed: '', files: [] }
 export const useOwnTexts = create<OwnTexts>()(() => noTexts)
 
-export const hasTexts = ({ typed, files }: OwnTexts): boolean =>
-  typed.trim() !== '' || files.length > 0
+export const hasTexts = ({ typed: typedText, files }: OwnTexts): boolean =>
+  typedText.trim() !== '' || files.length > 0
 
 /** Merges restored texts with those that the user has added in the meantime. */
 export function mergeTexts(storedTexts: OwnTexts, addedTexts: OwnTexts): OwnTexts {
@@ -50,13 +50,13 @@ export function mergeTexts(storedTexts: OwnTexts, addedTexts: OwnTexts): OwnText
   return { typed: [storedTexts.typed, addedTexts.typed].filter(Boolean).join('\n'), files }
 }
 
-const countCharacters = ({ typed, files }: OwnTexts) =>
-  files.reduce((sum, { text }) => sum + text.length, typed.length)
+const countCharacters = ({ typed: typedText, files }: OwnTexts) =>
+  files.reduce((sum, { text }) => sum + text.length, typedText.length)
 
 /** Concatenates all texts, each with a line break at its end, and without duplicates. */
-function concatTexts({ typed, files }: OwnTexts): string {
+function concatTexts({ typed: typedText, files }: OwnTexts): string {
   const distinctTexts = new Set(
-    [typed, ...files.map(({ text }) => text)].map((text) => text.trim()),
+    [typedText, ...files.map(({ text }) => text)].map((text) => text.trim()),
   )
   distinctTexts.delete('')
   return [...distinctTexts].map((text) => `${text}\n`).join('')
@@ -77,8 +77,8 @@ function trySetTexts(nextTexts: OwnTexts): string | null {
   return null
 }
 
-export const setTypedText = (typed: string): string | null =>
-  trySetTexts({ ...useOwnTexts.getState(), typed })
+export const setTypedText = (typedText: string): string | null =>
+  trySetTexts({ ...useOwnTexts.getState(), typed: typedText })
 
 export const removeTextFile = (file: AddedText): void =>
   removeWithUndo(useOwnTexts, 'files', file, words.removedFile(file.name))
@@ -133,7 +133,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
     else
       try {
         for await (const { path, size, read } of unpackZip(name, file))
-          await readFile(path, size, true, async () => new Blob([await read()]))
+          await readFile(path, size, /* isInFolder */ true, async () => new Blob([await read()]))
       } catch (error) {
         if (!(error instanceof LabError)) throw error
         problems.push(error.message)
