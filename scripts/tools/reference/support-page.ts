@@ -108,14 +108,14 @@ export function supportSection(): string {
     [
       '`--dataset`',
       ...all.map(
-        ({ user, needsBackbone }) =>
-          `\`${user.prefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``,
+        ({ userData: user, needsBackbone }) =>
+          `\`${user.pathPrefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``,
       ),
     ],
     ['default model', ...all.map(({ models }) => `\`${models[0]}\``)],
     [
       'secure aggregation by default',
-      ...all.map(({ user }) => (user.isSecureByDefault ? 'from three workers on' : 'no')),
+      ...all.map(({ userData: user }) => (user.isSecureByDefault ? 'from three workers on' : 'no')),
     ],
     ...Object.entries(features).map(([name, whyNot]) => [
       name,

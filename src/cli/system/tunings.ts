@@ -46,7 +46,7 @@ async function acquireTuningLock(): Promise<() => void> {
 /** The options of a `BackendSelector` in Node, which keeps each result of autotuning in a file. */
 export const nodeBackendOptions: { name: string; tunings: TuningStore } = {
   name: `Node ${process.versions.node.split('.')[0]}`,
-  tunings: { get: readTuning, put: writeTuning, takeTurn: acquireTuningLock },
+  tunings: { get: readTuning, put: writeTuning, acquireLock: acquireTuningLock },
 }
 
 /**

@@ -165,7 +165,7 @@ class ScalarCounter {
 }
 
 /** Whether this worker is left out of a round. Without a `participation`, all take part. */
-const sitsOut = (participation?: Participation) => participation?.own === false
+const sitsOut = (participation?: Participation) => participation?.includesThisWorker === false
 
 function createWorkers(
   run: QuadraticRun,

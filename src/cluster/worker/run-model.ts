@@ -126,7 +126,7 @@ export async function buildRunModel(
           base: {
             ...base,
             packed: pretrainedWeights,
-            own: copyToLayout(initialParameters, ungroupedModel.parameters, frozenTensors),
+            runValues: copyToLayout(initialParameters, ungroupedModel.parameters, frozenTensors),
           },
         }
       : groupedModel,

@@ -47,14 +47,14 @@ export function formatBoxAsRule(
   hyperparameters: Hyperparameters,
   pull = 1,
 ): string {
-  const lines = formatBox(definition, hyperparameters, pull)
+  const pseudocode = formatBox(definition, hyperparameters, pull)
   const assignments = Object.entries(hyperparameters).flatMap(([name, value]) => {
     const symbol = symbols[name] ?? name
-    return typeof value === 'number' && new RegExp(`\\b${symbol}\\b`).test(lines)
+    return typeof value === 'number' && new RegExp(`\\b${symbol}\\b`).test(pseudocode)
       ? [`${symbol} = ${value}`]
       : []
   })
-  return [lines, ...(assignments.length > 0 ? ['', ...assignments] : [])].join('\n')
+  return assignments.length > 0 ? [pseudocode, '', ...assignments].join('\n') : pseudocode
 }
 
 /** Creates an algorithm by interpreting its box, for algorithms that have no code of their own. */
@@ -100,9 +100,9 @@ export function buildEquations(
       isWeighted: hyperparameters.weighted === true,
     })
   if (optimizer.id === 'sgd' || !definition.takesOptimizer) return equations
-  const { lines } = optimizers[optimizer.id]
+  const { lines: optimizerLines } = optimizers[optimizer.id]
   if (definition.estimateLines)
-    return { point: 'x_i', step: [...definition.estimateLines, ...lines] }
+    return { point: 'x_i', step: [...definition.estimateLines, ...optimizerLines] }
   // The local step consists of the lines that update the model or its momentum, up to and including
   // the first update of the model.
   const modelUpdateIndex = equations.step.findIndex(({ tex }) => tex.startsWith('x_i '))
@@ -112,6 +112,6 @@ export function buildEquations(
   const leadingLines = keptLines.filter((line) => equations.step.indexOf(line) < modelUpdateIndex)
   return {
     ...equations,
-    step: [...leadingLines, ...lines, ...keptLines.slice(leadingLines.length)],
+    step: [...leadingLines, ...optimizerLines, ...keptLines.slice(leadingLines.length)],
   }
 }

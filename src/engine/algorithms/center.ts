@@ -8,6 +8,6 @@ export async function centerAcrossWorkers(
   context: StepContext,
 ): Promise<void> {
   scratch.set(v)
-  await context.average({ tracker: scratch })
+  await context.average({ tracker: scratch }) // `tracker` is the kind under which its bytes are counted.
   v.add(-1, scratch)
 }

@@ -2,8 +2,8 @@ import { local } from './local.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /**
- * Momentum SGD of one worker whose shard is the whole data set: one end of every comparison. To
- * compare it with N workers of batch size B, use batch size N B.
+ * Momentum SGD of one worker whose shard is the whole data set: the baseline that distributed
+ * training tries to match. To compare it with N workers of batch size B, use batch size N * B.
  */
 export const centralized: AlgorithmDefinition<typeof local.hyperparameters.shape> = {
   ...local,

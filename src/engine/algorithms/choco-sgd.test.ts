@@ -4,7 +4,7 @@ import { Memory } from '../base/memory.ts'
 import { decodeMessage, type Message } from '../base/message.ts'
 import { exactTopK } from '../compression/top-k.ts'
 import { chocoSgd } from './choco-sgd.ts'
-import type { SettlingContext } from './types.ts'
+import type { RosterChangeContext } from './types.ts'
 
 /** Exchanges the values of two workers, both of which have to call. */
 function swapping() {
@@ -25,7 +25,7 @@ it.each([false, true])(
     const space = createPlainVectorSpace(2)
     const swap = swapping()
     const mean = (a: Float32Array, b: Float32Array) => a.map((value, k) => (value + b[k]) / 2)
-    const contextOf = (rank: number): SettlingContext => ({
+    const contextOf = (rank: number): RosterChangeContext => ({
       rank,
       size: 2,
       step: 0,

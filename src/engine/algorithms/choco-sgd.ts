@@ -8,7 +8,8 @@ const hyperparameters = z.object({ gamma })
 
 /**
  * CHOCO-SGD: each worker has a public copy h of its model, which its neighbors keep too. Only the
- * compressed change of h is sent.
+ * compressed change of h is sent. In the pseudocode, n is the weighted mean of the public copies in
+ * the worker's neighborhood.
  *
  * Koloskova et al.: Decentralized stochastic optimization and gossip algorithms with compressed
  * communication (ICML 2019).
@@ -43,23 +44,26 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const { model: x, memory, compressor, isGraphChanging = false } = parts
     const takeStep = createLocalStep(parts)
     const copies = isGraphChanging ? createSeparateCopies(memory) : createMixedCopies(memory)
-    const difference = memory.scratch()
+    const scratch = memory.scratch()
     return {
       model: x,
       writeCopiesPull: copies.writePull,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
-        difference.set(x).add(-1, copies.own)
-        await copies.gossip(x, gamma, await compressor.compress(difference, context.step), context)
+        const unsentChange = scratch.set(x).add(-1, copies.ownCopy)
+        const increment = await compressor.compress(unsentChange, context.step)
+        await copies.gossip(x, gamma, increment, context)
       },
       // Some workers may have applied increments that others missed, and the ranks have changed, so
       // all copies must restart. They restart from the mean model. If they restarted from zero, a
       // sparsifier would fill different entries of each copy first, and gossip would pull the
       // models apart.
       async onRosterChange(context) {
-        difference.set(x)
-        await context.makeCommon({ residual: difference })
-        copies.restart(difference)
+        const meanModel = scratch.set(x)
+        // It is sent as a residual, because a vector that is sent as `model` would be kept as this
+        // worker's model.
+        await context.makeCommon({ residual: meanModel })
+        copies.restart(meanModel)
       },
     }
   },

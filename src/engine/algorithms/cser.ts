@@ -68,20 +68,20 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
         p.scale(context.learningRate)
         const sent = await compressor.compress(p, context.step)
         const mean = await context.averageMessage(sent)
-        // From here on, p holds r.
-        p.addMessage(-1, sent)
-        x.addMessage(-1, mean).add(-1, p)
-        e.add(-1, p)
+        // The residual r is computed in place, since p is not needed again.
+        const r = p.addMessage(-1, sent)
+        x.addMessage(-1, mean).add(-1, r)
+        e.add(-1, r)
         if ((context.step + 1) % resetInterval !== 0) return
-        const reset = await resetCompressor.compress(e, context.step)
-        const resetMean = await context.averageMessage(reset)
-        x.addMessage(-1, reset).addMessage(1, resetMean)
-        e.addMessage(-1, reset)
+        const sentResidual = await resetCompressor.compress(e, context.step)
+        const meanResidual = await context.averageMessage(sentResidual)
+        x.addMessage(-1, sentResidual).addMessage(1, meanResidual)
+        e.addMessage(-1, sentResidual)
       },
       async onRosterChange(context) {
-        p.set(x).add(-1, e)
-        await context.makeCommon({ model: p })
-        x.set(p).add(1, e)
+        const commonPart = p.set(x).add(-1, e)
+        await context.makeCommon({ model: commonPart })
+        x.set(commonPart).add(1, e)
       },
     }
   },

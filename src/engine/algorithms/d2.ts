@@ -39,6 +39,6 @@ export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,
-  // GUT applies a share mu of the same correction; D2 applies all of it.
+  // Global update tracking (GUT) applies a share mu of the same correction; D2 applies all of it.
   create: (_hyperparameters, parts) => gut.create({ mu: 1 }, parts),
 }

@@ -31,25 +31,25 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta, lambda }, { model: w, memory, compressor }) {
+  create({ beta, lambda }, { model: x, memory, compressor }) {
     const m = memory.vector('m')
     const e = memory.vector('e')
     const point = memory.scratch()
     return {
-      model: w,
+      model: x,
       async step(context) {
-        point.set(w).add(-lambda, e)
+        point.set(x).add(-lambda, e)
         m.scale(beta).add(1, await context.gradient(point))
         e.add(context.learningRate, m)
         const sent = await compressor.compress(e, context.step)
         const mean = await context.averageMessage(sent)
         e.addMessage(-1, sent)
-        w.addMessage(-1, mean)
+        x.addMessage(-1, mean)
       },
       // Some workers may have taken the step in which others were interrupted, so the models can
       // differ.
-      onRosterChange: (context) => context.makeCommon({ model: w }),
-      evaluationPoint: (into) => void into.set(w).add(-1, e),
+      onRosterChange: (context) => context.makeCommon({ model: x }),
+      evaluationPoint: (into) => void into.set(x).add(-1, e),
     }
   },
 }

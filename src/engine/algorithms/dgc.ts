@@ -46,23 +46,23 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta, masking }, { model: w, memory, compressor }) {
+  create({ beta, masking }, { model: x, memory, compressor }) {
     const u = memory.vector('u')
     const v = memory.vector('v')
     return {
-      model: w,
+      model: x,
       async step(context) {
-        u.scale(beta).add(1, await context.gradient(w))
+        u.scale(beta).add(1, await context.gradient(x))
         v.add(1, u)
         const sent = await compressor.compress(v, context.step)
         const mean = await context.averageMessage(sent)
         v.addMessage(-1, sent)
         if (masking) u.zeroAt(sent)
-        w.addMessage(-context.learningRate, mean)
+        x.addMessage(-context.learningRate, mean)
       },
       // Some workers may have taken the step in which others were interrupted, so the models can
       // differ.
-      onRosterChange: (context) => context.makeCommon({ model: w }),
+      onRosterChange: (context) => context.makeCommon({ model: x }),
     }
   },
 }

@@ -20,9 +20,9 @@ const hyperparameters = z.object({
 /**
  * DiLoCo: local steps, then one Nesterov step along the mean distance that they covered.
  *
- * m stays with its worker. The paper takes several hundred local steps with AdamW, which the run's
- * optimizer can be. Where shards differ, it multiplies each worker's distance by its number of
- * examples (appendix 6.1).
+ * The local momentum m is never sent. The paper takes several hundred local steps with AdamW, which
+ * a run can choose as its optimizer. Where shards differ, the paper multiplies each worker's
+ * distance by its number of examples (appendix 6.1).
  *
  * Douillard et al.: DiLoCo: Distributed low-communication training of language models (2023, arXiv
  * 2311.08105).
@@ -50,11 +50,12 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ outerBeta, outerLr, ...local }, parts) {
+  create({ outerBeta, outerLr, ...localStepSettings }, parts) {
     const [u, d] = [parts.memory.vector('u'), parts.memory.scratch()]
-    return createWithOuterStep(local, parts, { momentum: u }, (x, start) => {
+    return createWithOuterStep(localStepSettings, parts, { momentum: u }, (x, start) => {
       u.scale(outerBeta).add(1, d.set(start).add(-1, x))
-      takeMomentumStep(x.set(start), u, d, outerLr, outerBeta, true)
+      const isNesterov = true
+      takeMomentumStep(x.set(start), u, d, outerLr, outerBeta, isNesterov)
     })
   },
 }

@@ -35,22 +35,22 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: () => 1,
   create(momentum, parts) {
-    const { model: w, memory } = parts
+    const { model: x, memory } = parts
     const takeStep = createLocalStep(parts, momentum)
-    const mean = memory.scratch()
+    const meanGradient = memory.scratch()
     return {
-      model: w,
+      model: x,
       async step(context) {
-        mean.set(await context.gradient(w))
-        await context.average({ gradient: mean })
-        await takeStep(w, mean, context)
+        meanGradient.set(await context.gradient(x))
+        await context.average({ gradient: meanGradient })
+        await takeStep(x, meanGradient, context)
       },
       // Some workers may have taken the step in which others were interrupted, so models and
       // optimizers can differ.
       async onRosterChange(context) {
         if ((parts.optimizer?.id ?? 'sgd') === 'sgd')
-          return context.makeCommon({ model: w, momentum: memory.findVector('m') })
-        await context.makeCommon({ model: w })
+          return context.makeCommon({ model: x, momentum: memory.findVector('m') })
+        await context.makeCommon({ model: x })
         takeStep.restart()
       },
     }

@@ -30,6 +30,6 @@ export const dpa1g: typeof dpa = {
   create: (hyperparameters, parts) =>
     createDpa(hyperparameters, parts, (step) => {
       const mixesModel = (step + 1) % PERIOD === 0
-      return { learns: !mixesModel, mixesModel }
+      return { updatesFastIterate: !mixesModel, mixesModel }
     }),
 }

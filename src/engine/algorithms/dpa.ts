@@ -17,8 +17,8 @@ import { REDUCED_PULL_NOTE } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 /**
- * The length of the authors' runs on CIFAR-10. The defaults give their weights a, 0.005 to 0.0001,
- * at this length.
+ * The number of steps in the authors' runs on CIFAR-10. In a run of this length, the default
+ * hyperparameters reproduce their weight a of the moving average, which falls from 0.005 to 0.0001.
  */
 const PUBLISHED_STEPS = 19_600
 /** b, the weight of y in the point of the gradient, falls over this share of a run. */
@@ -29,7 +29,7 @@ const B_SCHEDULE = { from: 0.3, to: 0.1, share: 0.15 }
  * short run forgets its first model. Scaling the authors' whole schedule to a short run would not
  * work: with a large a, the average and the momentum oscillate.
  */
-const MIN_WEIGHT_DECAY_RATIO = 2.5
+const MIN_FIRST_TO_LAST_WEIGHT = 2.5
 
 const hyperparameters = z.object({
   beta,
@@ -39,7 +39,7 @@ const hyperparameters = z.object({
   ),
   averagingStart: positiveFraction(
     0.005,
-    `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_WEIGHT_DECAY_RATIO} times the last weight`,
+    `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FIRST_TO_LAST_WEIGHT} times the last weight`,
   ),
   averagingEnd: z
     .number()
@@ -90,7 +90,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: () => 1,
   create: (hyperparameters, parts) =>
-    createDpa(hyperparameters, parts, () => ({ learns: true, mixesModel: true })),
+    createDpa(hyperparameters, parts, () => ({ updatesFastIterate: true, mixesModel: true })),
 }
 
 /** Interpolates exponentially, and stays at `to` from a progress of 1 on. */
@@ -110,7 +110,7 @@ export function createDpa(
     warmupShare,
   }: z.infer<typeof hyperparameters>,
   { model: x, memory, pull = 1, steps = PUBLISHED_STEPS }: AlgorithmParts,
-  chooseRounds: (step: number) => { learns: boolean; mixesModel: boolean },
+  chooseRounds: (step: number) => { updatesFastIterate: boolean; mixesModel: boolean },
 ): Algorithm {
   const lastWeight = averagingEnd / steps
   // y - x is kept instead of y, so that y follows when a worker is given another model.
@@ -122,11 +122,11 @@ export function createDpa(
     model: x,
     async step(context) {
       const progress = (context.step + 1) / steps
-      const { learns, mixesModel } = chooseRounds(context.step)
+      const { updatesFastIterate, mixesModel } = chooseRounds(context.step)
       const a = Math.min(
         1,
         interpolateExponentially(
-          Math.max(averagingStart, MIN_WEIGHT_DECAY_RATIO * lastWeight),
+          Math.max(averagingStart, MIN_FIRST_TO_LAST_WEIGHT * lastWeight),
           lastWeight,
           progress,
         ),
@@ -145,9 +145,10 @@ export function createDpa(
       // The gradient is computed even in a step that does not use it, because every step reports
       // the loss of a batch.
       const g = await context.gradient(scratch.set(x).add(b, lead))
-      if (learns) {
+      if (updatesFastIterate) {
         const eta = context.learningRate * Math.min(1, progress / warmupShare)
         const v = g.add(beta, u)
+        // y is sent under the kind `tracker`, because `model` is reserved for x.
         const unmixed = scratch.set(y.add(-eta, v))
         await context.mix({ tracker: y })
         u.scale(1 - momentumRate)

@@ -38,24 +38,26 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta }, { model: w, memory, compressor }) {
+  create({ beta }, { model: x, memory, compressor }) {
     const m = memory.vector('m')
-    const own = memory.vector('own')
-    const h = memory.vector('h')
+    // These are h and q in the pseudocode. Their names in the memory are those of stored
+    // checkpoints.
+    const ownEstimate = memory.vector('own')
+    const meanEstimate = memory.vector('h')
     const difference = memory.scratch()
     return {
-      model: w,
+      model: x,
       async step(context) {
-        m.scale(beta).add(1, await context.gradient(w))
-        const sent = await compressor.compress(difference.set(m).add(-1, own), context.step)
-        h.addMessage(1, await context.averageMessage(sent))
-        own.addMessage(1, sent)
-        w.add(-context.learningRate, h)
+        m.scale(beta).add(1, await context.gradient(x))
+        const sent = await compressor.compress(difference.set(m).add(-1, ownEstimate), context.step)
+        meanEstimate.addMessage(1, await context.averageMessage(sent))
+        ownEstimate.addMessage(1, sent)
+        x.add(-context.learningRate, meanEstimate)
       },
       async onRosterChange(context) {
-        await context.makeCommon({ model: w })
-        h.set(own)
-        await context.average({ momentum: h })
+        await context.makeCommon({ model: x })
+        meanEstimate.set(ownEstimate)
+        await context.average({ momentum: meanEstimate })
       },
     }
   },

@@ -3,14 +3,19 @@ import { line } from '../rules/notation.ts'
 import { defineAdaptiveAlgorithm } from './fedadam.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
-const base = defineAdaptiveAlgorithm(
+const adaptiveAlgorithm = defineAdaptiveAlgorithm(
   'FedAdagrad',
   'FedAdam whose steps only become shorter',
   (v, square) => v + square,
   'v = v + d^2',
   line`v \leftarrow v + d^2`,
 )
-const { squareBeta: _, serverLr, outerBeta, ...sharedHyperparameters } = base.hyperparameters.shape
+const {
+  squareBeta: _,
+  serverLr,
+  outerBeta,
+  ...sharedHyperparameters
+} = adaptiveAlgorithm.hyperparameters.shape
 const hyperparameters = z.object({
   firstServerLr: serverLr.describe(
     'Learning rate of the outer step: about how far each parameter moves in the first round',
@@ -32,12 +37,12 @@ const renameServerLr = (text: string) => text.replace('serverLr', 'firstServerLr
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */
 export const fedadagrad: AlgorithmDefinition<typeof hyperparameters.shape> = {
-  ...base,
+  ...adaptiveAlgorithm,
   hyperparameters,
   box: ({ firstServerLr, ...rest }) =>
-    renameServerLr(base.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
+    renameServerLr(adaptiveAlgorithm.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
   equations({ firstServerLr, ...rest }) {
-    const { point, step, round } = base.equations?.({
+    const { point, step, round } = adaptiveAlgorithm.equations?.({
       ...rest,
       serverLr: firstServerLr,
       squareBeta: 0,
@@ -50,5 +55,5 @@ export const fedadagrad: AlgorithmDefinition<typeof hyperparameters.shape> = {
   },
   stepsPerRound: ({ localSteps }) => localSteps,
   create: ({ firstServerLr, ...rest }, parts) =>
-    base.create({ ...rest, serverLr: firstServerLr, squareBeta: 0 }, parts),
+    adaptiveAlgorithm.create({ ...rest, serverLr: firstServerLr, squareBeta: 0 }, parts),
 }

@@ -98,28 +98,28 @@ function create(
   initialSquares.write(new Float32Array(initialSquares.size).fill(tau * tau))
   const [v, u] = [parts.memory.vector('v', initialSquares), parts.memory.vector('u')]
   initialSquares.dispose()
-  // The model has just been averaged on the host, so this step costs little there, and is the same
-  // on every backend.
+  // The outer step is computed on the CPU. That costs little, since the model has just been
+  // averaged there, and gives the same result on every backend.
   return createWithOuterStep(
     { localSteps },
     parts,
     { momentum: u, tracker: v },
     async (x, start) => {
-      const [next, mean, momentum, squares] = await Promise.all([
+      const [nextModel, meanModel, momentum, squares] = await Promise.all([
         start.read(),
         x.read(),
         u.read(),
         v.read(),
       ])
-      for (let k = 0; k < next.length; k++) {
-        const d = mean[k] - next[k]
+      for (let k = 0; k < nextModel.length; k++) {
+        const d = meanModel[k] - nextModel[k]
         momentum[k] = outerBeta * momentum[k] + (1 - outerBeta) * d
         squares[k] = meanSquare(squares[k], d * d, squareBeta)
-        next[k] += (serverLr * momentum[k]) / (Math.sqrt(squares[k]) + tau)
+        nextModel[k] += (serverLr * momentum[k]) / (Math.sqrt(squares[k]) + tau)
       }
       u.write(momentum)
       v.write(squares)
-      x.write(next)
+      x.write(nextModel)
     },
   )
 }

@@ -36,9 +36,9 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ outerBeta, serverLr, ...local }, parts) {
+  create({ outerBeta, serverLr, ...localStepSettings }, parts) {
     const u = parts.memory.vector('u')
-    return createWithOuterStep(local, parts, { momentum: u }, (x, start) => {
+    return createWithOuterStep(localStepSettings, parts, { momentum: u }, (x, start) => {
       u.scale(outerBeta).add(1, start).add(-1, x)
       x.set(start).add(-serverLr, u)
     })

@@ -66,7 +66,10 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
           context,
         )
         if ((context.step + 1) % localSteps !== 0) return
-        const { share, own: takesPart } = context.participation ?? { share: 1, own: true }
+        const { share, includesThisWorker: takesPart } = context.participation ?? {
+          share: 1,
+          includesThisWorker: true,
+        }
         if (takesPart) p.add(1, x).add(-1, start)
         await context.average({ model: x })
         u.add(share, x).add(-share, start)

@@ -17,5 +17,5 @@ export const gmcLrResidual: typeof gmc = {
       c = compress(u)
       e = u - c
       x = x - average(c)`,
-  create: ({ beta }, parts) => createGmc({ beta, inSteps: true }, parts),
+  create: ({ beta }, parts) => createGmc({ beta, residualHoldsSteps: true }, parts),
 }

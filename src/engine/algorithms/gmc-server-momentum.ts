@@ -33,20 +33,20 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
   denseDown: true,
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta }, { model: w, memory, compressor }) {
+  create({ beta }, { model: x, memory, compressor }) {
     const e = memory.vector('e')
     const m = memory.vector('m')
     return {
-      model: w,
+      model: x,
       async step(context) {
-        e.add(1, await context.gradient(w))
+        e.add(1, await context.gradient(x))
         const sent = await compressor.compress(e, context.step)
         const mean = await context.averageMessage(sent)
         e.addMessage(-1, sent)
         m.scale(beta).addMessage(1, mean)
-        w.add(-context.learningRate, m)
+        x.add(-context.learningRate, m)
       },
-      onRosterChange: (context) => context.makeCommon({ model: w, momentum: m }),
+      onRosterChange: (context) => context.makeCommon({ model: x, momentum: m }),
     }
   },
 }

@@ -38,33 +38,38 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
 }
 
 /**
- * Creates GMC or one of its variants. `lambda` moves the point of the gradient along the residual
- * (GMC+), and `inSteps` multiplies the learning rate into the residual.
+ * Creates GMC or one of its variants. `lambda` moves the point of the gradient along the residual e
+ * (GMC+). With `residualHoldsSteps`, gradients are multiplied by the learning rate before they
+ * enter the residual. q is the last mean of all workers' messages, which acts as the momentum.
  */
 export function createGmc(
-  { beta, lambda, inSteps }: { beta: number; lambda?: number; inSteps?: boolean },
+  {
+    beta,
+    lambda,
+    residualHoldsSteps,
+  }: { beta: number; lambda?: number; residualHoldsSteps?: boolean },
   parts: AlgorithmParts,
 ): Algorithm {
-  const { model: w, memory, compressor } = parts
+  const { model: x, memory, compressor } = parts
   const e = memory.vector('e')
-  const point = lambda === undefined ? w : memory.scratch()
+  const gradientPoint = lambda === undefined ? x : memory.scratch()
   const q = memory.value<Message | null>('q', null)
   return {
-    model: w,
+    model: x,
     async step(context) {
       const eta = context.learningRate
-      if (lambda !== undefined) point.set(w).add(-lambda * eta, e)
-      e.add(inSteps ? eta : 1, await context.gradient(point))
+      if (lambda !== undefined) gradientPoint.set(x).add(-lambda * eta, e)
+      e.add(residualHoldsSteps ? eta : 1, await context.gradient(gradientPoint))
       if (q.value) e.addMessage(beta, q.value)
       const sent = await compressor.compress(e, context.step)
       q.value = await context.averageMessage(sent)
       e.addMessage(-1, sent)
-      w.addMessage(inSteps ? -1 : -eta, q.value)
+      x.addMessage(residualHoldsSteps ? -1 : -eta, q.value)
     },
     // Some workers may have taken the step in which others were interrupted, so the models can
     // differ, and so can the last direction.
     async onRosterChange(context) {
-      await context.makeCommon({ model: w })
+      await context.makeCommon({ model: x })
       q.value = null
     },
   }

@@ -44,7 +44,8 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {
     const { model: x, memory } = parts
-    const takeStep = (parts.optimizer?.id ?? 'sgd') === 'sgd' ? null : createLocalStep(parts)
+    const takeOptimizerStep =
+      (parts.optimizer?.id ?? 'sgd') === 'sgd' ? null : createLocalStep(parts)
     const v = memory.vector('v')
     const lastGradient = memory.vector('before')
     return {
@@ -54,9 +55,10 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         // Both v and g_before start at zero, so the first step makes v = g.
         v.add(1, g).add(-1, lastGradient)
         lastGradient.set(g)
-        if (!takeStep) x.add(-context.learningRate, v)
+        // Plain SGD steps before the gossip, and any other optimizer after it.
+        if (!takeOptimizerStep) x.add(-context.learningRate, v)
         await context.mix({ model: x, tracker: v })
-        await takeStep?.(x, g.set(v), context)
+        await takeOptimizerStep?.(x, g.set(v), context)
       },
       async onRosterChange(context) {
         // The sum of v - g_before over the workers must be zero.

@@ -4,7 +4,7 @@ import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
 import { gtDsum } from './gt-dsum.ts'
-import type { SettlingContext } from './types.ts'
+import type { RosterChangeContext } from './types.ts'
 
 it('reports the mean gradient of the steps taken, also in a round that ends early because a worker joins or leaves', async () => {
   const space = createPlainVectorSpace(1)
@@ -19,7 +19,7 @@ it('reports the mean gradient of the steps taken, also in a round that ends earl
     { model: memory.vector('model'), memory, compressor, resetCompressor: compressor },
   )
   const meanGradients: number[] = []
-  const contextAt = (step: number): SettlingContext => ({
+  const contextAt = (step: number): RosterChangeContext => ({
     rank: 0,
     size: 1,
     step,

@@ -29,7 +29,7 @@ const hyperparameters = z.object({
  * models oscillate on graphs whose mixing matrix has eigenvalues near -0.7; a torus of 16 workers
  * has -0.6.
  */
-const PULL = 1 / 3
+const GOSSIP_MOMENTUM_SHARE = 1 / 3
 
 /**
  * GT-DSUM: D-SUM on gradients that are corrected by a tracker, so that differing shards do not pull
@@ -85,11 +85,11 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const m = memory.vector('m')
     const c = memory.vector('c')
     const v = memory.scratch()
-    const sum = memory.scratch()
-    const mean = memory.scratch()
+    const gradientSum = memory.scratch()
+    const tracker = memory.scratch()
     /**
-     * Number of vectors in `sum`: fewer than localSteps in a round that began with a change of
-     * roster.
+     * The number of corrected gradients in `gradientSum`. It stays below localSteps in a round that
+     * restarted because workers joined or left.
      */
     const summedCount = memory.value('summed', 0)
     const etaSum = memory.value('etaSum', 0)
@@ -98,7 +98,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         const eta = context.learningRate
         v.set(await context.gradient(x)).add(trackingStrength, c)
-        sum.add(1, v)
+        gradientSum.add(1, v)
         summedCount.value++
         etaSum.value += eta
         const momentumFactor = -eta * (1 - s * (1 - beta))
@@ -108,27 +108,27 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
           x.add(-eta * s, v).add(momentumFactor, m)
         }
         if ((context.step + 1) % localSteps !== 0) return
-        sum.scale(1 / summedCount.value)
-        mean.set(sum)
+        const meanGradient = gradientSum.scale(1 / summedCount.value)
+        tracker.set(meanGradient)
         // The tracker includes the whole correction, even if the steps used only a part of it.
-        if (trackingStrength < 1) mean.add(1 - trackingStrength, c)
+        if (trackingStrength < 1) tracker.add(1 - trackingStrength, c)
         if (changesEachRound) {
-          const unmixed = v.set(x)
-          await context.mix({ model: x, tracker: mean })
-          const share = PULL / etaSum.value
-          m.scale(beta).add(1, sum).add(share, unmixed).add(-share, x)
-        } else await context.mix({ model: x, momentum: m, tracker: mean })
+          const unmixedModel = v.set(x)
+          await context.mix({ model: x, tracker })
+          const share = GOSSIP_MOMENTUM_SHARE / etaSum.value
+          m.scale(beta).add(1, meanGradient).add(share, unmixedModel).add(-share, x)
+        } else await context.mix({ model: x, momentum: m, tracker })
         if (trackingStrength < 1) c.scale(trackingStrength)
-        c.add(-1, sum).add(1, mean)
-        sum.zero()
+        c.add(-1, meanGradient).add(1, tracker)
+        gradientSum.zero()
         summedCount.value = 0
         etaSum.value = 0
       },
       async onRosterChange(context) {
-        sum.zero()
+        gradientSum.zero()
         summedCount.value = 0
         etaSum.value = 0
-        await centerAcrossWorkers(c, mean, context)
+        await centerAcrossWorkers(c, tracker, context)
       },
       correction(into) {
         into.set(c)

@@ -48,7 +48,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: () => 1,
   create({ mu }, { model: x, memory }) {
-    const current = memory.scratch()
+    const modelAtStepStart = memory.scratch()
     const modelBefore = memory.vector('before')
     const gradientBefore = memory.vector('gradientBefore')
     const etaBefore = memory.value<number | null>('etaBefore', null)
@@ -57,13 +57,13 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         const eta = context.learningRate
         const g = await context.gradient(x)
-        current.set(x)
+        modelAtStepStart.set(x)
         x.add(-eta, g)
         if (etaBefore.value !== null)
           x.add((-mu * eta) / etaBefore.value, modelBefore)
-            .add((mu * eta) / etaBefore.value, current)
+            .add((mu * eta) / etaBefore.value, modelAtStepStart)
             .add(mu * eta, gradientBefore)
-        modelBefore.set(current)
+        modelBefore.set(modelAtStepStart)
         gradientBefore.set(g)
         etaBefore.value = eta
         await context.mix({ model: x })

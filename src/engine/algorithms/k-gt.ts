@@ -38,7 +38,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const c = memory.vector('c')
     const start = memory.scratch().set(x)
     const z = memory.scratch()
-    const mixed = memory.scratch()
+    const mixedZ = memory.scratch()
     const etaSum = memory.value('etaSum', 0)
     return {
       model: x,
@@ -51,17 +51,17 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
         z.set(start)
           .add(-1, x)
           .scale(1 / etaSum.value)
-        mixed.set(z)
-        await context.mix({ model: start, tracker: mixed })
-        c.add(1, mixed).add(-1, z)
-        x.set(start).add(-etaSum.value, mixed)
+        mixedZ.set(z)
+        await context.mix({ model: start, tracker: mixedZ })
+        c.add(1, mixedZ).add(-1, z)
+        x.set(start).add(-etaSum.value, mixedZ)
         start.set(x)
         etaSum.value = 0
       },
       async onRosterChange(context) {
         start.set(x)
         etaSum.value = 0
-        await centerAcrossWorkers(c, mixed, context)
+        await centerAcrossWorkers(c, mixedZ, context)
       },
       correction(into) {
         into.set(c)

@@ -32,19 +32,19 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
   create({ beta }, { model: x, memory }) {
     const u = memory.vector('u')
     const c = memory.vector('c')
-    const tracked = memory.scratch()
-    const mixed = memory.scratch()
+    const tracker = memory.scratch()
+    const mixedTracker = memory.scratch()
     return {
       model: x,
       async step(context) {
         u.scale(beta).add(1, await context.gradient(x))
-        tracked.set(c).add(-1, u)
-        mixed.set(tracked)
-        await context.mix({ model: x, tracker: mixed })
-        x.add(context.learningRate, tracked)
-        c.set(mixed).add(1, u)
+        tracker.set(c).add(-1, u)
+        mixedTracker.set(tracker)
+        await context.mix({ model: x, tracker: mixedTracker })
+        x.add(context.learningRate, tracker)
+        c.set(mixedTracker).add(1, u)
       },
-      onRosterChange: (context) => centerAcrossWorkers(c, mixed, context),
+      onRosterChange: (context) => centerAcrossWorkers(c, mixedTracker, context),
       correction(into) {
         into.set(c)
       },

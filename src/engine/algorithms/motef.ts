@@ -63,8 +63,8 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
         h.pull(x, gamma)
         x.add(-context.learningRate, v)
         const increments = [
-          await compressor.compress(scratch.set(v).add(-1, q.own), context.step),
-          await compressor.compress(scratch.set(x).add(-1, h.own), context.step),
+          await compressor.compress(scratch.set(v).add(-1, q.ownCopy), context.step),
+          await compressor.compress(scratch.set(x).add(-1, h.ownCopy), context.step),
         ]
         const [mixedTrackerIncrements, mixedModelIncrements] = await context.mixMessages(
           increments,
@@ -80,8 +80,8 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
         scratch.set(v)
         await context.makeCommon({ tracker: scratch })
         q.restart(scratch)
-        // It is sent as a residual, because a vector sent as the model would be kept as this
-        // worker's model.
+        // The model's copy is sent as a residual, because a vector that is sent as `model` would be
+        // kept as this worker's model.
         scratch.set(x)
         await context.makeCommon({ residual: scratch })
         h.restart(scratch)

@@ -29,6 +29,10 @@ const muonLines = [
 
 type Preset = AlgorithmDefinition<typeof hyperparameters.shape>
 
+/**
+ * Returns an algorithm with Muon as its fixed optimizer. `arxiv`, `takesOptimizer` and
+ * `lacksMomentum` are dropped, since they no longer apply.
+ */
 function withMuon({
   arxiv,
   takesOptimizer,
@@ -50,8 +54,8 @@ function withMuon({
 }
 
 /**
- * The idea is that of DeMuon (He, Ren, Mao, Larsson, arXiv 2510.01377). This form sends model and
- * tracker in one round.
+ * Gradient tracking with Muon, after DeMuon (He, Ren, Mao, Larsson, arXiv 2510.01377). This form
+ * sends model and tracker in one round.
  */
 export const gtMuon: Preset = {
   ...withMuon(gtDsgd),

@@ -14,13 +14,12 @@ const hyperparameters = z.object({
 })
 
 /**
- * NoLoCo: DiLoCo without an average over everybody. After its local steps, a worker mixes with one
- * random partner, and takes a momentum step along the way that both went. The momenta u stay with
- * their workers.
+ * NoLoCo: DiLoCo without a global average. After its local steps, a worker averages with one random
+ * partner, and takes a momentum step toward that average. The outer momentum u is never sent.
  *
  * Kolehmainen et al.: NoLoCo: No-all-reduce low communication training method for large models
- * (2025, arXiv 2506.10911). The authors' programs take the local steps with Adam, which the run's
- * optimizer can be.
+ * (2025, arXiv 2506.10911). The authors' code takes the local steps with Adam, which a run can
+ * choose as its optimizer.
  */
 export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'noloco',

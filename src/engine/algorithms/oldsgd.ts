@@ -45,25 +45,26 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const { model: x, memory } = parts
     const takeStep = createLocalStep(parts, { beta })
     const start = memory.scratch()
-    const mixed = memory.scratch()
+    const mixedStart = memory.scratch()
     const isMixing = memory.value('is mixing', false)
-    // A run that ends within a round completes its mixing of the model. So a continued run has no
-    // `endMix`, and mixes only BatchNorm's statistics.
+    // `endMix` completes the gossip that began with the round. A run that stops within a round
+    // completes that gossip before it is saved. When the run is continued, `endMix` is undefined,
+    // and only BatchNorm's statistics (the side data) remain to be mixed.
     let endMix: (() => Promise<void>) | undefined
     return {
       model: x,
       async step(context) {
         if (context.step % localSteps === 0) {
           start.set(x)
-          mixed.set(x)
-          endMix = await context.beginMix({ model: mixed })
+          mixedStart.set(x)
+          endMix = await context.beginMix({ model: mixedStart })
           isMixing.value = true
         }
         await takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0 || !isMixing.value) return
         await (endMix ?? context.mixSideData)?.()
         isMixing.value = false
-        x.add(-1, start).add(1, mixed)
+        x.add(-1, start).add(1, mixedStart)
       },
       async onRosterChange() {
         isMixing.value = false

@@ -6,12 +6,12 @@ import type { Algorithm, AlgorithmParts, ExchangedVectors } from './types.ts'
  * Creates an algorithm with an outer optimizer: K local steps, with the momentum `beta` if there is
  * one, and then a global average. `outerStep` replaces that mean x by the next common model;
  * `start` is the previous one.
- * @param common the state of the outer optimizer, which is the same on all workers
+ * @param outerState the state of the outer optimizer, which is the same on all workers
  */
 export function createWithOuterStep(
   { localSteps, beta }: { localSteps: number; beta?: number },
   parts: AlgorithmParts,
-  common: ExchangedVectors,
+  outerState: ExchangedVectors,
   outerStep: (x: Vector, start: Vector, eta: number) => unknown,
 ): Algorithm {
   const { model: x, memory } = parts
@@ -27,7 +27,7 @@ export function createWithOuterStep(
       start.set(x)
     },
     async onRosterChange(context) {
-      await context.makeCommon({ model: x, ...common })
+      await context.makeCommon({ model: x, ...outerState })
       start.set(x)
     },
   }

@@ -55,7 +55,7 @@ export const ownRule: OwnRule = {
   onTimeVaryingTopologies: 'Whether it suits changing neighbors depends on its lines.',
   compressors: 0,
   hyperparameters,
-  // If its workers also exchange at each step, each step is a round.
+  // A rule that communicates in every step has rounds of one step.
   stepsPerRound: ({ rule }) => {
     const { step } = countSent(getRuleProgram(rule))
     return step.vectors + step.messages > 0 ? 1 : getRuleProgram(rule).stepsPerRound
@@ -79,11 +79,12 @@ const accumulatingRestrictions = {
 export function defineOwnRule(text: string): OwnRule {
   const parsed = compileRule(text)
   if ('problems' in parsed) return ownRule
-  const { how: exchangeKind, step, round } = countSent(parsed.rule.program)
+  const { method: exchangeKind, step, round } = countSent(parsed.rule.program)
   const messages = step.messages + round.messages
+  const partnersByExchange = { mix: 'neighbors', average: 'everybody' } as const
   return {
     ...ownRule,
-    partners: exchangeKind === null ? 'nobody' : exchangeKind === 'mix' ? 'neighbors' : 'everybody',
+    partners: exchangeKind === null ? 'nobody' : partnersByExchange[exchangeKind],
     compressors: messages > 0 ? 1 : 0,
     whatIsSent: describeWhatIsSent(exchangeKind, step, round, parsed.rule.program.stepsPerRound),
     ...(messages > 0 && exchangeKind === 'mix' && accumulatingRestrictions),

@@ -52,8 +52,8 @@ function choosePullForGraph({
   if (isTimeVarying(topology) || participation < 1 || ownGraph?.isSymmetric === false)
     return PULL.timeVarying
   if (ownGraph && ownGraph.eigenvalueFloor < -1 / 3) return PULL.fixed
-  // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep
-  // their results.
+  // Lost messages make a graph directed, which calls for a smaller pull. QG-DSUM is exempt: it
+  // stays stable with the full pull, and its stored runs must keep their results.
   const losesMessages = dropRate > 0 && algorithm.id !== 'qg-dsum'
   return ['torus', 'exponential', 'kautz'].includes(topology) || losesMessages ? PULL.fixed : 1
 }

@@ -41,18 +41,18 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ beta, mu, nesterov }, { model: x, memory }) {
     const h = memory.vector('h')
     const m = memory.scratch()
-    const before = memory.scratch()
+    const modelBefore = memory.scratch()
     return {
       model: x,
       async step(context) {
         const eta = context.learningRate
         const g = await context.gradient(x)
-        before.set(x)
+        modelBefore.set(x)
         m.set(h).scale(beta).add(1, g)
         takeMomentumStep(x, m, g, eta, beta, nesterov)
         await context.mix({ model: x })
         h.scale(mu)
-          .add((1 - mu) / eta, before)
+          .add((1 - mu) / eta, modelBefore)
           .add(-(1 - mu) / eta, x)
       },
       async onRosterChange() {},

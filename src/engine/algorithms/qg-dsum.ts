@@ -45,16 +45,16 @@ export function createQgDsum(
   tracking?: { c: Vector; gain: number; decay: number },
 ): Algorithm {
   const m = memory.vector('m')
-  const sum = memory.scratch()
-  const unmixed = memory.scratch()
+  const gradientSum = memory.scratch()
+  const unmixedModel = memory.scratch()
   /**
-   * Number of gradients in `sum`: fewer than localSteps in a round that began with a change of
-   * roster.
+   * The number of gradients in `gradientSum`. It stays below localSteps in a round that restarted
+   * because workers joined or left.
    */
   const summedCount = memory.value('summed', 0)
   const etaSum = memory.value('etaSum', 0)
   function beginRound() {
-    sum.zero()
+    gradientSum.zero()
     summedCount.value = 0
     etaSum.value = 0
   }
@@ -64,24 +64,24 @@ export function createQgDsum(
       const eta = context.learningRate
       const g = await context.gradient(x)
       if (tracking) g.add(1, tracking.c)
-      sum.add(1, g)
+      gradientSum.add(1, g)
       summedCount.value++
       etaSum.value += eta
       const momentumFactor = -eta * (1 - s * (1 - beta))
       x.add(-eta * s + momentumFactor, g).add(momentumFactor * beta, m)
       if ((context.step + 1) % localSteps !== 0) return
-      unmixed.set(x)
+      unmixedModel.set(x)
       await context.mix({ model: x })
-      const gossipChange = unmixed.add(-1, x)
+      const gossipChange = unmixedModel.add(-1, x)
       m.scale(beta)
-        .add(1 / summedCount.value, sum)
+        .add(1 / summedCount.value, gradientSum)
         .add(pull / etaSum.value, gossipChange)
       tracking?.c.scale(tracking.decay).add((tracking.gain * pull) / etaSum.value, gossipChange)
       beginRound()
     },
     async onRosterChange(context) {
       beginRound()
-      if (tracking) await centerAcrossWorkers(tracking.c, unmixed, context)
+      if (tracking) await centerAcrossWorkers(tracking.c, unmixedModel, context)
     },
   }
 }

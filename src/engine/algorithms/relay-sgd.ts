@@ -52,8 +52,8 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create(_hyperparameters, parts) {
     const { model: x, memory } = parts
     const takeStep = createLocalStep(parts)
-    const initial = memory.vector('initial', x)
-    const received = memory.value<Received[]>('received', [])
+    const initialModel = memory.vector('initial', x)
+    const received = memory.value<ReceivedSum[]>('received', [])
     return {
       model: x,
       async step(context) {
@@ -69,20 +69,21 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         }))
         const total = sumModels(ownModel, received.value)
         x.write(total.sum)
-        x.add(context.size - total.count, initial).scale(1 / context.size)
+        /** The initial model stands in for the models that have not arrived yet. */
+        x.add(context.size - total.count, initialModel).scale(1 / context.size)
       },
       // The received sums belong to the old tree, so all workers restart from the mean model.
       async onRosterChange(context) {
         received.value = []
         await context.average({ model: x })
-        initial.set(x)
+        initialModel.set(x)
       },
     }
   },
 }
 
-interface Received extends CountedSum {
-  /** rank */
+interface ReceivedSum extends CountedSum {
+  /** the sender's rank */
   from: number
 }
 
@@ -91,7 +92,7 @@ interface Received extends CountedSum {
  */
 function sumModels(
   ownModel: Float32Array,
-  received: readonly Received[],
+  received: readonly ReceivedSum[],
   except?: number,
 ): CountedSum {
   const total: CountedSum = { sum: ownModel.slice(), count: 1 }

@@ -40,7 +40,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const ownVariate = memory.vector('own')
     const meanVariate = memory.vector('mean')
     const start = memory.scratch().set(x)
-    const change = memory.scratch()
+    const variateChange = memory.scratch()
     const etaSum = memory.value('etaSum', 0)
     return {
       model: x,
@@ -56,15 +56,15 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const rateSum = etaSum.value
         etaSum.value = 0
         if (participation) {
-          change.zero()
-          if (participation.own && rateSum > 0)
-            change
+          variateChange.zero()
+          if (participation.includesThisWorker && rateSum > 0)
+            variateChange
               .add(-1, meanVariate)
               .add(1 / rateSum, start)
               .add(-1 / rateSum, x)
-          ownVariate.add(1, change)
-          await context.average({ model: x, tracker: change })
-          meanVariate.add(participation.share, change)
+          ownVariate.add(1, variateChange)
+          await context.average({ model: x, tracker: variateChange })
+          meanVariate.add(participation.share, variateChange)
         } else {
           // A worker that has taken no step since the roster changed keeps its control variate.
           if (rateSum > 0)

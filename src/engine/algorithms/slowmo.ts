@@ -18,7 +18,7 @@ const hyperparameters = z.object({
 /**
  * SlowMo: local momentum steps, then one slow momentum step on the global average.
  *
- * m stays with its worker. Wang et al.: SlowMo (ICLR 2020).
+ * The local momentum m is never sent. Wang et al.: SlowMo (ICLR 2020).
  */
 export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'slowmo',
@@ -40,9 +40,9 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ slowBeta, slowLr, ...local }, parts) {
+  create({ slowBeta, slowLr, ...localStepSettings }, parts) {
     const u = parts.memory.vector('u')
-    return createWithOuterStep(local, parts, { momentum: u }, (x, start, eta) => {
+    return createWithOuterStep(localStepSettings, parts, { momentum: u }, (x, start, eta) => {
       u.scale(slowBeta)
         .add(1 / eta, start)
         .add(-1 / eta, x)

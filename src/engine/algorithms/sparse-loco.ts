@@ -20,12 +20,12 @@ const hyperparameters = z.object({
 })
 
 /**
- * SparseLoCo: DiLoCo with compressed messages. The part that was not sent fades slowly and replaces
- * the outer momentum.
+ * SparseLoCo: DiLoCo with compressed messages. The residual e, which was not sent, decays slowly
+ * and replaces the outer momentum.
  *
- * m stays with its worker. The paper takes local steps with AdamW, which the run's optimizer can
- * be, and keeps the largest of every few thousand entries, at 2 bits each. Here the run's
- * compressor decides what is sent: `chunk-top-k` with 2 `valueBits` comes nearest.
+ * The local momentum m is never sent. The paper takes local steps with AdamW, which a run can
+ * choose as its optimizer. It sends the largest of every few thousand entries, at 2 bits each. Here
+ * the run's compressor decides what is sent: `chunk-top-k` with 2 `valueBits` comes nearest.
  *
  * Sarfi, Thérien, Lidin, Belilovsky: Communication efficient LLM pre-training with SparseLoCo
  * (2025, arXiv 2508.15706).

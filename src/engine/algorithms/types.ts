@@ -39,7 +39,7 @@ export interface StepContext {
    * Only if not everybody takes part in the rounds of a federated algorithm: the share of the
    * workers that do, and whether this one does.
    */
-  readonly participation?: { share: number; own: boolean }
+  readonly participation?: { share: number; includesThisWorker: boolean }
   /**
    * Returns the gradient of the next mini-batch's loss at a point, including weight decay. The
    * vector is valid until the next call, and the algorithm may change it.
@@ -62,7 +62,10 @@ export interface StepContext {
    * Returns the mean of the messages of all workers that take part. Their bytes are counted by
    * their kind; default `gradient`.
    */
-  averageMessage(message: Message, how?: AveragingOptions & { kind?: VectorKind }): Promise<Message>
+  averageMessage(
+    message: Message,
+    options?: AveragingOptions & { kind?: VectorKind },
+  ): Promise<Message>
   /**
    * Averages the side data of a model that is sent compressed: BatchNorm's running statistics, and
    * these numbers. Resolves with this worker's weight in the average, scaled so that the mean
@@ -96,7 +99,7 @@ export interface StepContext {
 }
 
 /** What an algorithm can see and do after the roster has changed, before training continues. */
-export interface SettlingContext extends StepContext {
+export interface RosterChangeContext extends StepContext {
   /**
    * Makes vectors that should be equal on all workers equal again: replaces them by the mean over
    * the workers that stayed.
@@ -126,7 +129,7 @@ export interface Algorithm {
    * Restores what the algorithm needs to be true across workers after the roster has changed. New
    * workers already have a model.
    */
-  onRosterChange(context: SettlingContext): Promise<void>
+  onRosterChange(context: RosterChangeContext): Promise<void>
   /**
    * Writes the point that is averaged over the workers for an evaluation, if it is not the model
    * itself.

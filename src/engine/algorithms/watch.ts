@@ -12,6 +12,7 @@ import type { Algorithm, ExchangedVectors, StepContext } from './types.ts'
 export const STEP_MARKS = ['gradient', 'start', 'beforeRounds', 'afterRounds', 'end'] as const
 export type StepMark = (typeof STEP_MARKS)[number]
 
+/** The methods of a step's context that communicate with other workers. */
 const ROUND_METHODS = [
   'mix',
   'average',
@@ -34,15 +35,16 @@ export async function takeObservedStep(
 ): Promise<void> {
   const { model } = algorithm
   let nextModel = model
-  let hasRound = false
+  let hasCommunicated = false
   const observeRound =
     (round: (...args: never[]) => Promise<unknown>) =>
     async (...args: never[]) => {
-      // Typed rules, and some algorithms, prepare their next model in another vector.
+      // Rules that users type, and some algorithms, prepare their next model in another vector than
+      // `model`.
       const sentModel = (args[0] as ExchangedVectors | undefined)?.model
       nextModel = sentModel ?? nextModel
-      if (!hasRound || sentModel) record('beforeRounds', nextModel)
-      hasRound = true
+      if (!hasCommunicated || sentModel) record('beforeRounds', nextModel)
+      hasCommunicated = true
       const result = await round(...args)
       record('afterRounds', nextModel)
       return result
@@ -61,7 +63,8 @@ export async function takeObservedStep(
       return gradient
     },
   })
-  if (!hasRound) for (const mark of ['beforeRounds', 'afterRounds'] as const) record(mark, model)
+  if (!hasCommunicated)
+    for (const mark of ['beforeRounds', 'afterRounds'] as const) record(mark, model)
   record('end', model)
 }
 
@@ -73,8 +76,7 @@ export function computeUpdateDirection(
   { start, beforeRounds, afterRounds, end }: Record<StepMark, Float32Array>,
   learningRate: number,
 ): Float32Array {
-  const [from, to] = start.some((value, k) => value !== beforeRounds[k])
-    ? [start, beforeRounds]
-    : [afterRounds, end]
+  const updatesBeforeRounds = start.some((value, k) => value !== beforeRounds[k])
+  const [from, to] = updatesBeforeRounds ? [start, beforeRounds] : [afterRounds, end]
   return from.map((value, k) => (value - to[k]) / (learningRate || 1))
 }

@@ -12,14 +12,14 @@ import type { Base } from '../models/types.ts'
  * enough for timing and self-tests.
  */
 export function unpackBaseWeights(
-  { parameters, size, packed, own: extraValues }: Base,
+  { parameters, size, packed, runValues }: Base,
   into: Float32Array = new Float32Array(size),
 ): Float32Array {
-  const pretrainedSize = size - (extraValues?.length ?? 0)
+  const pretrainedSize = size - (runValues?.length ?? 0)
   const pretrained = parameters.filter(({ offset }) => offset < pretrainedSize)
   if (packed) unpackBackbone(packed, pretrained, into)
   else drawInitialValues(into, pretrained, 0)
-  if (extraValues) into.set(extraValues, pretrainedSize)
+  if (runValues) into.set(runValues, pretrainedSize)
   return into
 }
 

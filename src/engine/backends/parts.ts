@@ -50,7 +50,7 @@ const MIN_BATCH_NORM_PART_SIZE = 16
  * Returns the number of images of a batch over which batch normalization computes its statistics in
  * training. All parts have the same size.
  */
-export function getBatchNormPartSize({ normalizes }: Model, count: number): number {
+export function getBatchNormPartSize({ batchNormScope: normalizes }: Model, count: number): number {
   const size = normalizes === 'parts' ? findLargestDivisor(count, MAX_BATCH_NORM_PART_SIZE) : count
   return size < MIN_BATCH_NORM_PART_SIZE ? count : size
 }
@@ -64,7 +64,7 @@ export function splitForGradient(model: Model, count: number, isFrozen = false):
     ? LARGE_LAYER_PART_SIZE
     : GRADIENT_PART_SIZE
   const partCount =
-    model.normalizes && !isFrozen
+    model.batchNormScope && !isFrozen
       ? count / getBatchNormPartSize(model, count)
       : Math.min(MAX_PARTS, Math.ceil(count / partSize))
   const findFirstExample = (part: number) => Math.floor((count * part) / partCount)

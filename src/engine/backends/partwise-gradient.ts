@@ -25,7 +25,7 @@ export class PartwiseGradient {
   ): Promise<void> {
     const { model, space, state } = this.runner
     const parts =
-      model.normalizes === 'parts' ? splitForGradient(model, countExamples(model, batch)) : []
+      model.batchNormScope === 'parts' ? splitForGradient(model, countExamples(model, batch)) : []
     if (parts.length < 2 || !state) return computePart(batch, into)
     this.vectors ??= {
       partGradient: space.zeros(),

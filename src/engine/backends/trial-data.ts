@@ -97,8 +97,8 @@ export function recoverBatchStatistics(
 ): Float32Array {
   const statistics = stateAfter.slice()
   for (const { layer, shape } of nodes) {
-    if (layer.op !== 'batch-norm' || layer.follow === 0) continue
-    const { mean, variance, follow } = layer
+    if (layer.op !== 'batch-norm' || layer.momentum === 0) continue
+    const { mean, variance, momentum: follow } = layer
     const valuesPerChannel = shape.reduce((product, size) => product * size, count) / mean.size
     const recoverBatchValue = (k: number) =>
       stateBefore[k] + (stateAfter[k] - stateBefore[k]) / follow

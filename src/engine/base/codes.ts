@@ -26,12 +26,12 @@ export const largestCode = (bits: number) => (1 << (bits - 1)) - 1
 export const countValueBytes = (count: number, bits?: QuantizedBits): number =>
   bits ? codesStart(count, bits) + Math.ceil((count * bits) / 8) : 4 * count
 
-const float = new Float32Array(1)
-const word = new Uint32Array(float.buffer)
+const scratchFloat = new Float32Array(1)
+const scratchBits = new Uint32Array(scratchFloat.buffer)
 
-function fromBfloat16(half: number): number {
-  word[0] = half << 16
-  return float[0]
+function fromBfloat16(bfloat16Bits: number): number {
+  scratchBits[0] = bfloat16Bits << 16
+  return scratchFloat[0]
 }
 
 /**
@@ -64,6 +64,7 @@ export function decodeCodes(codes: Uint8Array, count: number, bits: QuantizedBit
   ) {
     const end = Math.min(first + CODE_GROUP_SIZE, count)
     if (bits <= 2) {
+      // The code is an index into `levels`: first level, its negative, second level, its negative.
       for (let at = 0; at < 2 * bits; at += 2) {
         levels[at] = fromBfloat16(view.getUint16(header + at, true))
         levels[at + 1] = -levels[at]
@@ -76,6 +77,7 @@ export function decodeCodes(codes: Uint8Array, count: number, bits: QuantizedBit
     const scale = view.getFloat32(header, true)
     for (let k = first; k < end; k++) {
       const at = start + ((k * bits) >>> 3)
+      // The two shifts cut the code out of its byte and extend its sign.
       const code =
         bits === 16
           ? view.getInt16(at, true)
@@ -144,12 +146,15 @@ export function computeSquaredNormOfCodes({ size, bits, codes }: CodedMessage): 
       for (const end = at + ((count * bits) >> 3); at < end; at++) tableSum += table[codes[at]]
       if ((count * bits) & 7) tableSum += table[codes[at] & ((1 << ((count * bits) & 7)) - 1)]
     }
-    const low = bits === 4 ? 0 : fromBfloat16(view.getUint16(header, true))
+    // With 4 bits, `tableSum` is the sum of the squared codes, and `unit` the value of code 1. With
+    // 2 bits, `tableSum` counts the values at the second level, `unit`; all others have the first
+    // level.
+    const firstLevel = bits === 4 ? 0 : fromBfloat16(view.getUint16(header, true))
     const unit =
       bits === 4
         ? view.getFloat32(header, true) / largestCode(bits)
         : fromBfloat16(view.getUint16(header + 2 * bits - 2, true))
-    sum += (count - tableSum) * low * low + tableSum * unit * unit
+    sum += (count - tableSum) * firstLevel * firstLevel + tableSum * unit * unit
   }
   return sum
 }

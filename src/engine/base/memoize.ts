@@ -1,6 +1,6 @@
 /**
- * This suffices for the texts of the form and of the displayed run, each as typed and in its short
- * form.
+ * The cache must hold the texts of the settings form and of the displayed run, each as typed and in
+ * its short form.
  */
 const MAX_CACHED_RESULTS = 8
 

@@ -9,7 +9,7 @@ export interface SavedMemory {
 
 /**
  * A model with more parameters than this is large, and copies of its vectors are avoided. Its
- * memory is saved in parts, each of which has at most this many values, or one vector.
+ * memory is saved in parts. A part has at most this many values, but at least one vector.
  */
 export const LARGE_MODEL_SIZE = 10_000_000
 
@@ -30,15 +30,18 @@ export class Memory {
    * Saved entries that the algorithm has not requested yet. These are Maps, because users name the
    * vectors of their own rules, and a name like `constructor` would break a plain object.
    */
-  private readonly saved: { vectors: Map<string, Float32Array>; values: Map<string, unknown> }
-  private readonly restoreVectors = new Map<string, Vector>()
-  private restoreValues: ReadonlyMap<string, unknown> = new Map()
+  private readonly unclaimedEntries: {
+    vectors: Map<string, Float32Array>
+    values: Map<string, unknown>
+  }
+  private readonly restorePointVectors = new Map<string, Vector>()
+  private restorePointValues: ReadonlyMap<string, unknown> = new Map()
 
   constructor(
     readonly space: VectorSpace,
     saved: SavedMemory = { vectors: {}, values: {} },
   ) {
-    this.saved = {
+    this.unclaimedEntries = {
       vectors: new Map(Object.entries(saved.vectors)),
       values: new Map(Object.entries(structuredClone(saved.values))),
     }
@@ -50,17 +53,21 @@ export class Memory {
    */
   vector(name: string, start?: Vector): Vector {
     const vector = this.space.zeros()
-    const saved = this.saved.vectors.get(name)
+    const saved = this.unclaimedEntries.vectors.get(name)
     if (saved) vector.write(saved)
     else if (start) vector.set(start)
-    this.saved.vectors.delete(name)
+    this.unclaimedEntries.vectors.delete(name)
     this.vectorsByName.set(name, vector)
     return vector
   }
 
   /** Like `vector`, for plain data. */
   value<T>(name: string, start: T): { value: T } {
-    const cell = { value: this.saved.values.has(name) ? (this.saved.values.get(name) as T) : start }
+    const cell = {
+      value: this.unclaimedEntries.values.has(name)
+        ? (this.unclaimedEntries.values.get(name) as T)
+        : start,
+    }
     this.cells.set(name, cell)
     return cell
   }
@@ -72,12 +79,15 @@ export class Memory {
     return vector
   }
 
-  /** To be called once the algorithm is created, which may have written to its scratch vectors. */
+  /**
+   * Writes the saved values back to the scratch vectors. Call it after the algorithm is created,
+   * since creating it may overwrite them.
+   */
   restoreScratch(): void {
     for (const [k, vector] of this.scratchVectors.entries()) {
-      const saved = this.saved.vectors.get(`scratch ${k}`)
+      const saved = this.unclaimedEntries.vectors.get(`scratch ${k}`)
       if (saved) vector.write(saved)
-      this.saved.vectors.delete(`scratch ${k}`)
+      this.unclaimedEntries.vectors.delete(`scratch ${k}`)
     }
   }
 
@@ -87,17 +97,17 @@ export class Memory {
    */
   setRestorePoint(): void {
     for (const [name, vector] of this.vectorsByName) {
-      const copy = this.restoreVectors.get(name) ?? this.space.zeros()
-      this.restoreVectors.set(name, copy.set(vector))
+      const copy = this.restorePointVectors.get(name) ?? this.space.zeros()
+      this.restorePointVectors.set(name, copy.set(vector))
     }
-    this.restoreValues = new Map([...this.cells].map(([name, { value }]) => [name, value]))
+    this.restorePointValues = new Map([...this.cells].map(([name, { value }]) => [name, value]))
   }
 
   /** Restores the vectors and values of the last `setRestorePoint`. */
   rollBack(): void {
     for (const [name, vector] of this.vectorsByName)
-      vector.set(this.restoreVectors.get(name) as Vector)
-    for (const [name, cell] of this.cells) cell.value = this.restoreValues.get(name)
+      vector.set(this.restorePointVectors.get(name) as Vector)
+    for (const [name, cell] of this.cells) cell.value = this.restorePointValues.get(name)
   }
 
   /** Returns a vector that `vector` has created, or undefined if there is none of this name. */
@@ -108,7 +118,7 @@ export class Memory {
   deleteVector(name: string): void {
     this.vectorsByName.get(name)?.dispose()
     this.vectorsByName.delete(name)
-    this.saved.vectors.delete(name)
+    this.unclaimedEntries.vectors.delete(name)
   }
 
   /**
@@ -121,7 +131,7 @@ export class Memory {
       (vector, k) => [`scratch ${k}`, vector] as const,
     )
     // Saved vectors that the algorithm has not asked for yet must not get lost.
-    const entries = [...this.vectorsByName, ...scratch, ...this.saved.vectors]
+    const entries = [...this.vectorsByName, ...scratch, ...this.unclaimedEntries.vectors]
     const vectorsPerPart = Math.max(1, Math.floor(LARGE_MODEL_SIZE / this.space.size))
     const selectedEntries =
       part === undefined
@@ -143,7 +153,7 @@ export class Memory {
     for (const vector of [
       ...this.vectorsByName.values(),
       ...this.scratchVectors,
-      ...this.restoreVectors.values(),
+      ...this.restorePointVectors.values(),
     ])
       vector.dispose()
   }

@@ -5,9 +5,9 @@
  * values to between 0.7 and 1.2. It multiplies X by polynomials of the Gram matrix X X', so it can
  * be done with that small square matrix alone.
  *
- * This form in float64 is the reference for the kernels of WebGPU and the SIMD backends, and what
- * settings up to version 6 get on the CPU. A line is a row or a column that is contiguous in
- * memory.
+ * This form in float64 is the reference for the kernels of WebGPU and the SIMD backends. Runs with
+ * a `trainerVersion` up to 6 also use it on the CPU. A line is a row or a column that is contiguous
+ * in memory.
  */
 
 import { euclideanNorm } from './sums.ts'
@@ -36,18 +36,23 @@ export function orthogonalize(
   const values = vector.subarray(offset, offset + rows * columns)
   const norm = euclideanNorm(values)
   if (norm === 0) return
-  const options = { coefficients: NEWTON_SCHULZ, iterations, before: 1 / norm, after: scale }
+  const options = {
+    coefficients: NEWTON_SCHULZ,
+    iterations,
+    inputScale: 1 / norm,
+    outputScale: scale,
+  }
   const isDoneByBackend = newtonSchulz?.(values, { rows, columns }, options)
   if (isDoneByBackend) return
   const rowMajor = new Float64Array(values.length)
   const columnMajor = new Float64Array(values.length)
   for (let k = 0; k < values.length; k++) rowMajor[k] = values[k] / norm
-  // Eight rows at a time, so that whole cache lines are written.
+  // The matrix is transposed eight rows at a time, so that whole cache lines are written.
   for (let first = 0; first < rows; first += 8)
     for (let c = 0; c < columns; c++)
       for (let r = first; r < Math.min(rows, first + 8); r++)
         columnMajor[c * rows + r] = rowMajor[r * columns + c]
-  // The square matrix is that of the rows if they are fewer, otherwise that of the columns.
+  // The Gram matrix is built from the rows if they are fewer, otherwise from the columns.
   const isWide = rows <= columns
   const [n, lineLength, lines] = isWide ? [rows, columns, rowMajor] : [columns, rows, columnMajor]
   const multiplySymmetric = (a: Float64Array, b: Float64Array, size = n) =>
@@ -74,18 +79,19 @@ function computeIterationPolynomial(
   iterations: number,
   multiplySymmetric: (a: Float64Array, b: Float64Array) => Float64Array,
 ): Float64Array {
-  let square = gram
-  let total: Float64Array | null = null
+  let currentGram = gram
+  let polynomial: Float64Array | null = null
   for (let i = 0; i < iterations; i++) {
-    const factor = multiplySymmetric(square, square)
-    for (let k = 0; k < n * n; k++) factor[k] = C * factor[k] + B * square[k]
+    const factor = multiplySymmetric(currentGram, currentGram)
+    for (let k = 0; k < n * n; k++) factor[k] = C * factor[k] + B * currentGram[k]
     for (let k = 0; k < n; k++) factor[k * n + k] += A
-    total = total ? multiplySymmetric(factor, total) : factor
+    polynomial = polynomial ? multiplySymmetric(factor, polynomial) : factor
     // All of these are polynomials of the same symmetric matrix, so they commute, and their
     // products are symmetric.
-    if (i < iterations - 1) square = multiplySymmetric(multiplySymmetric(factor, square), factor)
+    if (i < iterations - 1)
+      currentGram = multiplySymmetric(multiplySymmetric(factor, currentGram), factor)
   }
-  return total as Float64Array
+  return polynomial as Float64Array
 }
 
 const multiplyLinesInJavaScript: Products = (a, b, { n, m, length, isSymmetric }) => {

@@ -47,13 +47,13 @@ const SECRET_BUFFER_LENGTH = 4_096
 /** Returns random numbers that nobody can predict or repeat. */
 export function secretStream(): Pick<RandomSource, 'uniform'> {
   const values = new Uint32Array(SECRET_BUFFER_LENGTH)
-  let next = SECRET_BUFFER_LENGTH
+  let nextIndex = SECRET_BUFFER_LENGTH
   const bits = () => {
-    if (next === SECRET_BUFFER_LENGTH) {
+    if (nextIndex === SECRET_BUFFER_LENGTH) {
       globalThis.crypto.getRandomValues(values)
-      next = 0
+      nextIndex = 0
     }
-    return values[next++]
+    return values[nextIndex++]
   }
   // A JavaScript number has 53 significant bits.
   return { uniform: () => ((bits() >>> 5) * 2 ** 26 + (bits() >>> 6)) / 2 ** 53 }
@@ -81,18 +81,18 @@ export function createNormalSampler(
   { uniform }: Pick<RandomSource, 'uniform'>,
   deviation: number,
 ): () => number {
-  let spare: number | null = null
+  let spareValue: number | null = null
   let polarFactor = 0
   return () => {
-    let value = spare
-    spare = null
+    let value = spareValue
+    spareValue = null
     while (value === null) {
       const x = uniform() * 2 - 1
       const y = uniform() * 2 - 1
       const square = x * x + y * y
       if (square === 0 || square > 1) continue
       polarFactor = Math.sqrt((-2 * ln(square)) / square)
-      spare = x
+      spareValue = x
       value = y
     }
     return deviation * value * polarFactor
@@ -112,10 +112,10 @@ export function createGammaSampler(random: RandomSource, shape: number): () => n
   }
   const d = shape - 1 / 3
   const c = 1 / (3 * Math.sqrt(d))
-  const draw = createNormalSampler(random, 1)
+  const drawNormal = createNormalSampler(random, 1)
   return () => {
     for (;;) {
-      const x = draw()
+      const x = drawNormal()
       const root = 1 + c * x
       if (root <= 0) continue
       const v = root * (root * root)
@@ -133,8 +133,8 @@ function hash(text: string): number {
 }
 
 /**
- * The finalizer of MurmurHash3: each of the 32 bits that it returns depends on all that it gets.
- * Different numbers give different ones.
+ * The finalizer of MurmurHash3: each output bit depends on all input bits, and different inputs
+ * give different outputs.
  */
 export function mixBits(h: number): number {
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b)

@@ -16,6 +16,8 @@ export function computeSketch(values: Float32Array, seed: number): Float32Array 
   const sketch = new Float32Array(SKETCH_SIZE)
   for (const [i, value] of values.entries()) {
     const rowHash = mixBits(seed + Math.floor(i / SKETCH_SIZE))
+    // Four neighboring values share one hash, of which each takes one bit as its sign. The rotation
+    // is a multiple of four, so that they stay neighbors.
     const isNegative = mixBits(rowHash + (i >> 2)) & (1 << (i & 3))
     sketch[(i + 4 * rowHash) & (SKETCH_SIZE - 1)] += isNegative ? -value : value
   }

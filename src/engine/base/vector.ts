@@ -36,8 +36,8 @@ export interface Vector {
   /** v = 0 */
   zero(): this
   /**
-   * Resolves with a copy of the values, when the device has computed them. The CPU writes it to
-   * `into` if that is given: for long vectors, new memory takes longer than copying.
+   * Resolves with a copy of the values, when the device has computed them. A CPU backend writes the
+   * copy to `into` if that is given, since allocating a long vector takes longer than copying it.
    */
   read(into?: Float32Array): Promise<Float32Array>
   /**
@@ -135,8 +135,8 @@ export interface VectorSpace {
 }
 
 /**
- * Scales a matrix by `before`, orthogonalizes it as in base/orthogonal.ts, and scales it by
- * `after`. Returns false, and changes nothing, if it does not support the shape.
+ * Scales a matrix by `inputScale`, orthogonalizes it as in base/orthogonal.ts, and scales it by
+ * `outputScale`. Returns false, and changes nothing, if it does not support the shape.
  */
 export type NewtonSchulz = (
   values: Float32Array,
@@ -144,8 +144,8 @@ export type NewtonSchulz = (
   options: {
     coefficients: readonly [number, number, number]
     iterations: number
-    before: number
-    after: number
+    inputScale: number
+    outputScale: number
   },
 ) => boolean
 

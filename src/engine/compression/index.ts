@@ -25,8 +25,9 @@ export const compressorSchema = z.discriminatedUnion('id', [
 export type CompressorConfig = z.output<typeof compressorSchema>
 
 /**
- * The compressor for error resets: one of its own, or `matching`, which is the usual compressor
- * with its ratio multiplied by the number of steps between two resets.
+ * The compressor for error resets, in which the algorithm CSER synchronizes the workers' residuals.
+ * It is either chosen separately, or `matching`: the usual compressor with its ratio multiplied by
+ * the number of steps between two resets.
  */
 export const resetCompressorSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('matching') }),
@@ -40,8 +41,8 @@ interface CompressionSettings {
 }
 
 /**
- * Returns the compressor for CSER's error resets. With `matching`, its steps and its resets send
- * equally much, as in its authors' experiments (H = R_C2 / R_C1).
+ * Returns the compressor for CSER's error resets. With `matching`, the steps and the resets send
+ * equally many bytes, as in the experiments of CSER's authors.
  */
 export function resolveResetCompressor({
   compressor,

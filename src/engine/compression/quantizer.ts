@@ -43,21 +43,22 @@ function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
   const values = message.values.slice()
   const codes = new Uint8Array(countValueBytes(values.length, bits))
-  const [headers, body] = [
+  const [headers, codeBytes] = [
     new DataView(codes.buffer),
     codes.subarray(codesStart(values.length, bits)),
   ]
   for (
-    let first = 0, at = 0;
+    let first = 0, headerOffset = 0;
     first < values.length;
-    first += CODE_GROUP_SIZE, at += headerBytes(bits)
+    first += CODE_GROUP_SIZE, headerOffset += headerBytes(bits)
   ) {
     const end = Math.min(first + CODE_GROUP_SIZE, values.length)
-    if (bits > 2) headers.setFloat32(at, roundUniformly(values, first, end, bits, body), true)
+    if (bits > 2)
+      headers.setFloat32(headerOffset, roundUniformly(values, first, end, bits, codeBytes), true)
     else {
-      roundToLevels(values, first, end, bits, body)
+      roundToLevels(values, first, end, bits, codeBytes)
       for (let level = 0; level < bits; level++)
-        headers.setUint16(at + 2 * level, levelBits[level] >>> 16, true)
+        headers.setUint16(headerOffset + 2 * level, levelBits[level] >>> 16, true)
     }
   }
   return { ...message, values, bits, codes }
@@ -99,7 +100,10 @@ function roundUniformly(
   return scale
 }
 
-/** The two magnitudes of a group, and their bits. */
+/**
+ * The two magnitudes that `roundToLevels` has found for the last group, as floats and as their bit
+ * patterns.
+ */
 const levels = new Float32Array(2)
 const levelBits = new Uint32Array(levels.buffer)
 

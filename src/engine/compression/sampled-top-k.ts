@@ -20,8 +20,8 @@ const hyperparameters = z.object({
 })
 
 /**
- * If more than CAP * k entries reach the threshold, exactly the k largest are sent, as in the
- * official DGC code.
+ * If more than MAX_OVERSHOOT * k entries reach the threshold, exactly the k largest are sent, as in
+ * the official code of Deep Gradient Compression.
  */
 const MAX_OVERSHOOT = 1.3
 const MIN_SAMPLE_SIZE = 100
@@ -42,7 +42,7 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
       size,
       Math.max(MIN_SAMPLE_SIZE, Math.ceil(1 / ratio), Math.round(sampleShare * size)),
     )
-    const rank = Math.max(1, Math.round((k / size) * sampleSize))
+    const thresholdRank = Math.max(1, Math.round((k / size) * sampleSize))
     const maxCount = Math.floor(MAX_OVERSHOOT * k)
     return {
       async compress(v, step) {
@@ -53,9 +53,9 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
         // requesting them afterwards would mean waiting twice.
         const candidates = requestGpuCandidates(v, k)
         const largeEntries = v.gpu
-          ? v.gpu.findEntriesByRank(rank, maxCount, { start, stride, count: sampleSize })
+          ? v.gpu.findEntriesByRank(thresholdRank, maxCount, { start, stride, count: sampleSize })
           : v.findLargeEntries(
-              kthMagnitude(await v.sample(start, stride, sampleSize), rank),
+              kthMagnitude(await v.sample(start, stride, sampleSize), thresholdRank),
               maxCount,
             )
         const [entries] = await Promise.all([largeEntries, candidates])

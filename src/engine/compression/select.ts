@@ -75,6 +75,10 @@ const bins = new Int32Array(1_024)
 function findCandidatesByHistogram(values: Float32Array, k: number): Uint32Array | null {
   if (values.length < bins.length) return null
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
+  /**
+   * Bits 21 to 30 of a float32 are its bin: the shift drops the rest of the mantissa, and the mask
+   * drops the sign.
+   */
   bins.fill(0)
   for (let i = 0; i < bits.length; i++) bins[(bits[i] >> 21) & 1_023]++
   if (bins.subarray(-4).some(Boolean)) return null
@@ -106,6 +110,7 @@ function selectLargest(values: Float32Array, k: number): Uint32Array {
   let count = 0
   for (let i = 0; i < values.length && count < k; i++) {
     const magnitude = Math.abs(values[i])
+    // The negated comparison makes NaN count as a tie, so that k positions are always found.
     if (magnitude > threshold || (!(magnitude < threshold) && tiesLeft-- > 0)) indices[count++] = i
   }
   return indices

@@ -111,10 +111,10 @@ export const getTargetBins = ({ version }: TableLayout): readonly number[] =>
  */
 export function getHeadOptions(layout: TableLayout | null | undefined): {
   regression?: true
-  number?: true
+  steppedTarget?: true
 } {
   if (!isRegressionLayout(layout)) return {}
-  return layout?.version ? { regression: true } : { number: true }
+  return layout?.version ? { regression: true } : { steppedTarget: true }
 }
 
 /** Returns the label's categories, or for a regression the centers of its bins as text. */

@@ -5,7 +5,7 @@ import { MIN_EXAMPLES, type ModalityDefinition } from './modality.ts'
 export const images: ModalityDefinition<'images'> = {
   id: 'images',
   title: 'images',
-  nouns: { example: 'image', examples: 'images', data: 'images', forPupils: 'pictures' },
+  nouns: { example: 'image', examples: 'images', data: 'images', examplesForPupils: 'pictures' },
   models: modelNames.filter((name) => !isTextModel(name) && name !== 'mlp-ple'),
   minClasses: 2,
   getTask: () => 'classification',
@@ -15,17 +15,17 @@ export const images: ModalityDefinition<'images'> = {
   countsEpochs: true,
   showsEachModel: false,
   whyNot: { onnx: null, labelFlip: null, featureSkew: null, backbone: null, pixelSettings: null },
-  user: {
+  userData: {
     dataset: 'own',
-    prefix: 'folder:',
+    pathPrefix: 'folder:',
     pathDescription: 'the path of their folder',
     presenceField: 'pictures',
     settings: ['classNames', 'pictureSize'],
     requirement: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
     isSecureByDefault: false,
-    isWeighted: false,
+    weighsByShardSize: false,
     staysWithOwners: false,
-    isShown: true,
+    showsExamples: true,
   },
 }
 

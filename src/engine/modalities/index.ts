@@ -20,7 +20,7 @@ export type Modality = (typeof modalities)[keyof typeof modalities]
 
 export function getModality({ dataset, startFrom }: DataChoice): Modality {
   if (isText(dataset)) return text
-  if (dataset === tabular.user.dataset) return tabular
+  if (dataset === tabular.userData.dataset) return tabular
   return startFrom === 'photos' ? embeddings : images
 }
 
@@ -56,7 +56,7 @@ export const getDataNouns = (dataset: unknown): Nouns => getModality({ dataset }
  * workers share.
  */
 export function findUserData(choice: DataChoice): UserData | undefined {
-  const { user } = getModality(choice)
+  const { userData: user } = getModality(choice)
   return user.dataset === choice.dataset ? user : undefined
 }
 
@@ -71,8 +71,8 @@ export interface Score {
   loss: string
   unit: string | null
   field: 'accuracy' | 'loss'
-  /** the field of an evaluation that has it for the averaged model */
-  averaged: 'averagedAccuracy' | 'averagedLoss'
+  /** the field of an evaluation that holds this metric for the average of all workers' models */
+  averagedModelField: 'averagedAccuracy' | 'averagedLoss'
   factor: number
   max: number
 }
@@ -80,7 +80,7 @@ export interface Score {
 const percentScore = {
   unit: '%',
   field: 'accuracy',
-  averaged: 'averagedAccuracy',
+  averagedModelField: 'averagedAccuracy',
   factor: 100,
   max: 100,
 } as const
@@ -99,12 +99,16 @@ export const scores: Readonly<Record<Task, Score>> = {
     loss: 'Cross-entropy',
     unit: null,
     field: 'loss',
-    averaged: 'averagedLoss',
+    averagedModelField: 'averagedLoss',
     factor: bitsPerCharacter(1),
     max: Number.POSITIVE_INFINITY,
   },
 }
 
+/**
+ * Why a run on users' own data cannot have clients, which are simulated devices that the workers
+ * take turns to play.
+ */
 export const WHY_NO_CLIENTS =
   'any worker may have to play any sampled client, so every worker would need the data of all'
 
@@ -113,7 +117,7 @@ export const WHY_NO_CLIENTS =
  * tables.
  */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: ShardSizeSettings): boolean =>
-  findUserData({ dataset })?.isWeighted ??
+  findUserData({ dataset })?.weighsByShardSize ??
   (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
 
 /**

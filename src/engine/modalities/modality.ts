@@ -15,11 +15,17 @@ export interface DataChoice {
   table?: unknown
 }
 
-/**
- * The words for messages: one example, several, a user's whole data, and examples in the everyday
- * words of screens for pupils.
- */
-export type Nouns = Record<'example' | 'examples' | 'data' | 'forPupils', string>
+/** The words that messages use for the data of a modality. */
+export type Nouns = {
+  /** one example, such as "row" */
+  example: string
+  /** several examples, such as "rows" */
+  examples: string
+  /** all that a user has added, such as "tables" */
+  data: string
+  /** the everyday word on screens for school pupils, such as "pictures" for "images" */
+  examplesForPupils: string
+}
 
 export type UserSetting = 'classNames' | 'table' | 'pictureSize' | 'testImages'
 
@@ -28,7 +34,7 @@ export interface UserData {
   /** the value of the setting `dataset` */
   dataset: 'own' | 'own-texts' | 'own-table'
   /** The prefix of a path in `--dataset`. */
-  prefix: string
+  pathPrefix: string
   /** A phrase for messages that says what that path names. */
   pathDescription: string
   /** The field of a tab's presence message that says how much data it has. */
@@ -40,17 +46,17 @@ export interface UserData {
   /** whether runs have secure aggregation unless somebody chooses otherwise */
   isSecureByDefault: boolean
   /** whether algorithms that weigh workers do so by the size of their shards */
-  isWeighted: boolean
+  weighsByShardSize: boolean
   /**
    * Whether examples usually stay with their owners, instead of being partitioned with a label
    * skew.
    */
   staysWithOwners: boolean
   /**
-   * Whether the dashboard shows examples. Pages record what they show, and a text or a row that
-   * somebody has removed must not live on there.
+   * Whether the dashboard shows examples of the data. It shows no texts and no rows, because a page
+   * records what it has shown, and that record would outlast a user's removal of the example.
    */
-  isShown: boolean
+  showsExamples: boolean
 }
 
 /**
@@ -69,10 +75,15 @@ export interface ModalityDefinition<Id extends string> {
   nouns: Nouns
   /** the models that can learn from it; the first is the default */
   models: readonly ModelName[]
-  /** the fewest classes of a run; those of a text are its authors */
+  /**
+   * The smallest number of classes that a run can have. For text, each author counts as a class.
+   */
   minClasses: number
   getTask(choice: DataChoice): Task
-  /** whether the pretrained backbone sees every example before the model does */
+  /**
+   * whether a pretrained network (the backbone) turns each example into an embedding before the
+   * model sees it
+   */
   needsBackbone: boolean
   /**
    * Whether simulated clients can read their examples from disk in their round. Text and embeddings
@@ -81,7 +92,7 @@ export interface ModalityDefinition<Id extends string> {
   canStayOnDisk: boolean
   /** whether a run takes long enough to be worth an estimate of its duration */
   isSlow: boolean
-  /** whether its length is usually counted in epochs */
+  /** whether the length of a run is usually given in epochs, and not in steps */
   countsEpochs: boolean
   /**
    * Whether the dashboard shows the output of each worker's local model, and so needs all these
@@ -89,8 +100,11 @@ export interface ModalityDefinition<Id extends string> {
    */
   showsEachModel: boolean
   whyNot: UnsupportedReasons
-  user: UserData
+  userData: UserData
 }
 
-/** The fewest examples that a worker must have. Of text, that is about a page. */
+/**
+ * The smallest number of examples that a worker must have. That many passages of text are about a
+ * page.
+ */
 export const MIN_EXAMPLES = 5

@@ -5,7 +5,7 @@ import type { ModalityDefinition } from './modality.ts'
 export const tabular: ModalityDefinition<'tabular'> = {
   id: 'tabular',
   title: 'tables',
-  nouns: { example: 'row', examples: 'rows', data: 'tables', forPupils: 'rows' },
+  nouns: { example: 'row', examples: 'rows', data: 'tables', examplesForPupils: 'rows' },
   models: [...rowModelNames, 'mlp-ple', 'own-layers'],
   minClasses: 2,
   getTask: ({ table = '' }) =>
@@ -22,16 +22,16 @@ export const tabular: ModalityDefinition<'tabular'> = {
     backbone: 'the pretrained backbone embeds images',
     pixelSettings: 'this run learns from rows of numbers',
   },
-  user: {
+  userData: {
     dataset: 'own-table',
-    prefix: 'table:',
+    pathPrefix: 'table:',
     pathDescription: 'their paths, in the order of the workers and with commas between them,',
     presenceField: 'table',
     settings: ['table'],
     requirement: 'a table with the columns of this run. Add one under “Learn from a table”',
     isSecureByDefault: true,
-    isWeighted: true,
+    weighsByShardSize: true,
     staysWithOwners: true,
-    isShown: false,
+    showsExamples: false,
   },
 }

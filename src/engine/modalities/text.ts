@@ -4,7 +4,7 @@ import { MIN_EXAMPLES, type ModalityDefinition } from './modality.ts'
 export const text: ModalityDefinition<'text'> = {
   id: 'text',
   title: 'text',
-  nouns: { example: 'passage', examples: 'passages', data: 'texts', forPupils: 'passages' },
+  nouns: { example: 'passage', examples: 'passages', data: 'texts', examplesForPupils: 'passages' },
   models: textModelNames,
   minClasses: 0,
   getTask: () => 'language-modeling',
@@ -20,16 +20,16 @@ export const text: ModalityDefinition<'text'> = {
     backbone: 'the pretrained backbone embeds images',
     pixelSettings: 'this run learns from text',
   },
-  user: {
+  userData: {
     dataset: 'own-texts',
-    prefix: 'texts:',
+    pathPrefix: 'texts:',
     pathDescription: 'the path of their folder',
     presenceField: 'passages',
     settings: ['classNames', 'testImages'],
     requirement: `at least ${MIN_EXAMPLES} passages of text of its own. Add some under “Your own texts”`,
     isSecureByDefault: false,
-    isWeighted: false,
+    weighsByShardSize: false,
     staysWithOwners: false,
-    isShown: false,
+    showsExamples: false,
   },
 }

@@ -26,12 +26,12 @@ export function packBackbone(published: Uint8Array): Uint8Array<ArrayBuffer> {
   const readTensor = openSafetensors(published)
   const parameters = embeddingModel().base?.parameters ?? []
   const file = new Uint8Array(sum(parameters.map(packedBytes)))
-  let at = 0
+  let byteOffset = 0
   for (const parameter of parameters) {
     const values = readPublishedParameter(parameter, readTensor)
-    if (isMatrix(parameter)) packMatrix(values, parameter.shape, file.buffer, at)
-    else new Float32Array(file.buffer, at, parameter.size).set(values)
-    at += packedBytes(parameter)
+    if (isMatrix(parameter)) packMatrix(values, parameter.shape, file.buffer, byteOffset)
+    else new Float32Array(file.buffer, byteOffset, parameter.size).set(values)
+    byteOffset += packedBytes(parameter)
   }
   return file
 }
@@ -41,10 +41,10 @@ function packMatrix(
   values: Float32Array,
   [inputs, outputs]: number[],
   buffer: ArrayBuffer,
-  at: number,
+  byteOffset: number,
 ): void {
-  const factors = new Float32Array(buffer, at, outputs)
-  const bytes = new Int8Array(buffer, at + 4 * outputs, values.length)
+  const factors = new Float32Array(buffer, byteOffset, outputs)
+  const bytes = new Int8Array(buffer, byteOffset + 4 * outputs, values.length)
   for (let output = 0; output < outputs; output++) {
     const row = values.subarray(output * inputs, (output + 1) * inputs)
     let largest = 0
@@ -71,24 +71,30 @@ export function unpackBackbone(
       'model',
       `the pretrained backbone has ${file.length} bytes; expected ${expected}`,
     )
-  let at = 0
+  let byteOffset = 0
   for (const parameter of parameters) {
     const { offset, shape, name } = parameter
     const isPosition = name === 'token.position'
-    const end = at + (isPosition ? 4 * PACKED_TOKENS * shape[1] : packedBytes(parameter))
+    const end = byteOffset + (isPosition ? 4 * PACKED_TOKENS * shape[1] : packedBytes(parameter))
     if (isMatrix(parameter)) {
       const [inputs, outputs] = shape
-      const factors = readFloats(file, at, at + 4 * outputs)
-      const bytes = new Int8Array(file.buffer, file.byteOffset + at + 4 * outputs, parameter.size)
+      const factors = readFloats(file, byteOffset, byteOffset + 4 * outputs)
+      const bytes = new Int8Array(
+        file.buffer,
+        file.byteOffset + byteOffset + 4 * outputs,
+        parameter.size,
+      )
       for (let input = 0, i = 0; input < inputs; input++)
         for (let output = 0; output < outputs; output++, i++)
           weights[offset + i] = bytes[i] * factors[output]
     } else
       weights.set(
-        isPosition ? resizePositions(readFloats(file, at, end), shape) : readFloats(file, at, end),
+        isPosition
+          ? resizePositions(readFloats(file, byteOffset, end), shape)
+          : readFloats(file, byteOffset, end),
         offset,
       )
-    at = end
+    byteOffset = end
   }
 }
 
@@ -159,10 +165,10 @@ function readPublishedParameter(
 
 function concatFloats(parts: Float32Array[]): Float32Array {
   const result = new Float32Array(sum(parts.map(({ length }) => length)))
-  let at = 0
+  let byteOffset = 0
   for (const part of parts) {
-    result.set(part, at)
-    at += part.length
+    result.set(part, byteOffset)
+    byteOffset += part.length
   }
   return result
 }

@@ -8,28 +8,31 @@ import { ModelBuilder } from './builder.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
 interface Network {
-  /** `pooled` says whether a 2 x 2 max pooling follows. */
-  convolutions: { out: number; kernel: number; pad: number; pooled: boolean }[]
+  /**
+   * `out` is the number of output channels, and `isPooled` says whether a 2 x 2 max pooling
+   * follows.
+   */
+  convolutions: { out: number; kernel: number; pad: number; isPooled: boolean }[]
   /** widths of the dense layers before the last one, each with a ReLU */
   hidden: number[]
   /** rates of dropout, after the convolutions and after the hidden layers; absent: there is none */
-  dropout?: [number, number]
+  dropout?: [afterConvolutions: number, afterHidden: number]
   /**
    * The initialization. `pytorch`: weights and biases are uniform up to 1 / sqrt(fan-in). `glorot`:
    * weights follow Glorot and Bengio (2010), and biases are 0.
    */
-  start: 'pytorch' | 'glorot'
+  initialization: 'pytorch' | 'glorot'
 }
 
 const networks = {
   /** NIID-Bench (Li et al. 2022), SimpleCNN in its model.py. */
   'cnn-niid': {
     convolutions: [
-      { out: 6, kernel: 5, pad: 0, pooled: true },
-      { out: 16, kernel: 5, pad: 0, pooled: true },
+      { out: 6, kernel: 5, pad: 0, isPooled: true },
+      { out: 16, kernel: 5, pad: 0, isPooled: true },
     ],
     hidden: [120, 84],
-    start: 'pytorch',
+    initialization: 'pytorch',
   },
   /**
    * Reddi et al. 2021 ("Adaptive Federated Optimization") for EMNIST, and so FLUTE
@@ -38,21 +41,21 @@ const networks = {
    */
   'cnn-dropout': {
     convolutions: [
-      { out: 32, kernel: 3, pad: 0, pooled: false },
-      { out: 64, kernel: 3, pad: 0, pooled: true },
+      { out: 32, kernel: 3, pad: 0, isPooled: false },
+      { out: 64, kernel: 3, pad: 0, isPooled: true },
     ],
     hidden: [128],
     dropout: [0.25, 0.5],
-    start: 'glorot',
+    initialization: 'glorot',
   },
   /** LEAF (Caldas et al. 2018) for FEMNIST, models/femnist/cnn.py. */
   'cnn-leaf': {
     convolutions: [
-      { out: 32, kernel: 5, pad: 2, pooled: true },
-      { out: 64, kernel: 5, pad: 2, pooled: true },
+      { out: 32, kernel: 5, pad: 2, isPooled: true },
+      { out: 64, kernel: 5, pad: 2, isPooled: true },
     ],
     hidden: [2048],
-    start: 'glorot',
+    initialization: 'glorot',
   },
   /**
    * McMahan et al. 2017 (FedAvg) for CIFAR-10, from a tutorial of TensorFlow
@@ -62,11 +65,11 @@ const networks = {
    */
   'cnn-fedavg': {
     convolutions: [
-      { out: 64, kernel: 5, pad: 2, pooled: true },
-      { out: 64, kernel: 5, pad: 2, pooled: true },
+      { out: 64, kernel: 5, pad: 2, isPooled: true },
+      { out: 64, kernel: 5, pad: 2, isPooled: true },
     ],
     hidden: [384, 192],
-    start: 'glorot',
+    initialization: 'glorot',
   },
 } satisfies Record<string, Network>
 
@@ -76,11 +79,11 @@ export function buildBenchmarkModel(
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
-  const { convolutions, hidden, dropout, start }: Network = networks[name]
+  const { convolutions, hidden, dropout, initialization }: Network = networks[name]
   const g = new ModelBuilder(imageShape, extras)
   const chooseInit = (fanIn: number, fanOut: number): { weight: Init; bias: Init } => {
     const bound = 1 / Math.sqrt(fanIn)
-    if (start === 'pytorch')
+    if (initialization === 'pytorch')
       return { weight: { kind: 'uniform', bound }, bias: { kind: 'uniform', bound } }
     return {
       weight: { kind: 'uniform', bound: Math.sqrt(6 / (fanIn + fanOut)) },
@@ -88,7 +91,7 @@ export function buildBenchmarkModel(
     }
   }
   let x = g.input
-  for (const [i, { out, kernel, pad, pooled }] of convolutions.entries()) {
+  for (const [i, { out, kernel, pad, isPooled }] of convolutions.entries()) {
     const area = kernel * kernel
     const layerName = `conv${i + 1}`
     x = g.conv(layerName, x, {
@@ -98,7 +101,7 @@ export function buildBenchmarkModel(
       ...chooseInit(area * g.shapeOf(x)[2], area * out),
     })
     // Pooling first gives the same, and leaves fewer values for the ReLU.
-    if (pooled) x = g.maxPool(`${layerName}.pool`, x, 2)
+    if (isPooled) x = g.maxPool(`${layerName}.pool`, x, 2)
     x = g.relu(`${layerName}.relu`, x)
   }
   if (dropout) x = g.dropout('dropout1', x, dropout[0])

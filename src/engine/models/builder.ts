@@ -28,12 +28,13 @@ export type Wire = number
 /** added to the variance in every normalization */
 const EPSILON = 1e-5
 /**
- * The momentum of BatchNorm's running statistics, by what it normalizes over. Models that learn
- * fast with large batches need a high one: they test 3 points better than with 0.1.
+ * The momentum of BatchNorm's running statistics, by what it normalizes over. The models that use
+ * `parts` learn fast with large batches, and need a high momentum: their test accuracy is 3 points
+ * better than with 0.1.
  */
 const STATISTICS_MOMENTUM = { batch: 0.1, parts: 0.4 }
-const zero: Init = { kind: 'constant', value: 0 }
-const one: Init = { kind: 'constant', value: 1 }
+const ZERO_INIT: Init = { kind: 'constant', value: 0 }
+const ONE_INIT: Init = { kind: 'constant', value: 1 }
 
 /** A single number applies to both axes, or to all four sides. Lists are as in `SlidingWindow`. */
 type WindowOptions = Record<'kernel' | 'pad', number | readonly number[]> & {
@@ -41,7 +42,7 @@ type WindowOptions = Record<'kernel' | 'pad', number | readonly number[]> & {
 }
 
 const product = (shape: readonly number[]) => shape.reduce((a, b) => a * b, 1)
-const areIntegersFrom = (numbers: readonly number[], minimum: number) =>
+const areIntegersAtLeast = (numbers: readonly number[], minimum: number) =>
   numbers.every((number) => Number.isInteger(number) && number >= minimum)
 
 /** @throws LabError `model` that names the layer */
@@ -56,7 +57,7 @@ export class ModelBuilder {
   private readonly state: StateSlot[] = []
   private stateSize = 0
   private dropoutCount = 0
-  private normalizes?: Model['normalizes']
+  private batchNormScope?: Model['batchNormScope']
   /**
    * Names for the next tensors that are created, which replace their default names. A parameter
    * whose name is taken is tied to the earlier one.
@@ -91,7 +92,7 @@ export class ModelBuilder {
     const inputs = channels / groups
     check(
       name,
-      areIntegersFrom([groups, inputs, out / groups], 1),
+      areIntegersAtLeast([groups, inputs, out / groups], 1),
       `${channels} to ${out} channels do not divide into ${groups} groups`,
     )
     const taps = product(window.kernel)
@@ -135,17 +136,17 @@ export class ModelBuilder {
     name: string,
     x: Wire,
     over: 'batch' | 'parts' = 'batch',
-    { epsilon = EPSILON, follow = STATISTICS_MOMENTUM[over] } = {},
+    { epsilon = EPSILON, momentum = STATISTICS_MOMENTUM[over] } = {},
   ): Wire {
-    check(name, follow >= 0 && follow <= 1, `the momentum is ${follow}; allowed: 0 to 1`)
-    if (follow > 0) this.normalizes = over
+    check(name, momentum >= 0 && momentum <= 1, `the momentum is ${momentum}; allowed: 0 to 1`)
+    if (momentum > 0) this.batchNormScope = over
     const channels = this.width(x)
     const affine = this.affine(name, channels, over === 'parts' ? 0 : 1)
     const mean = this.addStateSlot(`${name}.mean`, channels, 0)
     const variance = this.addStateSlot(`${name}.variance`, channels, 1)
     return this.node(
       name,
-      { op: 'batch-norm', epsilon, follow, ...affine, mean, variance },
+      { op: 'batch-norm', epsilon, momentum, ...affine, mean, variance },
       [x],
       this.shapeOf(x),
     )
@@ -191,6 +192,7 @@ export class ModelBuilder {
     per: 'value' | 'channel' | 'example' = 'value',
   ): Wire {
     check(name, rate >= 0 && rate < 1, `the rate is ${rate}; allowed: from 0 to below 1`)
+    // Values of an example that are `period` apart are dropped together.
     const period = { value: product(this.shapeOf(x)), channel: this.width(x), example: 1 }[per]
     return this.node(
       name,
@@ -252,12 +254,12 @@ export class ModelBuilder {
 
   /** Multiplies by a new parameter, whose shape is the last axes of x. */
   scaleBy(name: string, x: Wire, shape: number[]): Wire {
-    return this.broadcast(name, 'multiply', x, this.parameter(`${name}.scale`, shape, one))
+    return this.broadcast(name, 'multiply', x, this.parameter(`${name}.scale`, shape, ONE_INIT))
   }
 
   /** Adds a new parameter, whose shape is the last axes of x. */
   shiftBy(name: string, x: Wire, shape: number[]): Wire {
-    return this.broadcast(name, 'add', x, this.parameter(`${name}.bias`, shape, zero))
+    return this.broadcast(name, 'add', x, this.parameter(`${name}.bias`, shape, ZERO_INIT))
   }
 
   /** Joins tensors along their last axis. */
@@ -284,7 +286,7 @@ export class ModelBuilder {
     const isValid =
       [from, step, shape].every(({ length }) => length === axes) &&
       from.every(Number.isInteger) &&
-      areIntegersFrom([...step, ...shape], 1)
+      areIntegersAtLeast([...step, ...shape], 1)
     check(
       name,
       isValid && axes <= 4,
@@ -309,7 +311,9 @@ export class ModelBuilder {
   /** The same memory in another shape. */
   reshape(name: string, x: Wire, shape: number[]): Wire {
     const isValid =
-      shape.length > 0 && areIntegersFrom(shape, 1) && product(shape) === product(this.shapeOf(x))
+      shape.length > 0 &&
+      areIntegersAtLeast(shape, 1) &&
+      product(shape) === product(this.shapeOf(x))
     check(name, isValid, `cannot reshape ${this.shapeOf(x)} to ${shape}`)
     return this.node(name, { op: 'reshape' }, [x], shape)
   }
@@ -375,6 +379,7 @@ export class ModelBuilder {
       height % size === 0 && width % size === 0,
       `${height} x ${width} pixels do not divide into squares of ${size}`,
     )
+    // The image and its four shifted copies make five times as many features.
     const features = size * size * channels * (shift > 0 ? 5 : 1)
     return this.node(
       name,
@@ -455,7 +460,7 @@ export class ModelBuilder {
 
   /** Returns the finished model. Its last node computes the logits. */
   build(name: string): Model {
-    const { extras, normalizes, size, parameters, stateSize, state, nodes } = this
+    const { extras, batchNormScope, size, parameters, stateSize, state, nodes } = this
     const imageShape = nodes[0].shape as ImageShape
     const output = nodes[nodes.length - 1].shape
     const [positions, classes] = output.length === 2 ? output : [1, output[0]]
@@ -467,7 +472,7 @@ export class ModelBuilder {
       positions,
       size,
       parameters,
-      ...(normalizes && { normalizes }),
+      ...(batchNormScope && { batchNormScope }),
       stateSize,
       state,
       nodes,
@@ -490,13 +495,13 @@ export class ModelBuilder {
     )
     check(
       name,
-      areIntegersFrom([...kernel, ...stride], 1) && areIntegersFrom(pad, 0),
+      areIntegersAtLeast([...kernel, ...stride], 1) && areIntegersAtLeast(pad, 0),
       `no window has size ${kernel}, stride ${stride} and padding ${pad}`,
     )
     const size = kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
     check(
       name,
-      areIntegersFrom(outputSides, 1),
+      areIntegersAtLeast(outputSides, 1),
       `${height} x ${width} pixels are fewer than ${size}; take larger images`,
     )
     return { window, sides: outputSides, channels }
@@ -543,13 +548,14 @@ export class ModelBuilder {
 
   private affine(name: string, size: number, scaleRate = 1): { scale: Parameter; bias: Parameter } {
     return {
-      scale: this.parameter(`${name}.scale`, [size], one, scaleRate),
-      bias: this.parameter(`${name}.bias`, [size], zero, this.extras.biasRate),
+      scale: this.parameter(`${name}.scale`, [size], ONE_INIT, scaleRate),
+      bias: this.parameter(`${name}.bias`, [size], ZERO_INIT, this.extras.biasRate),
     }
   }
 
   private whiten(name: string, x: Wire): Wire {
     const [height, width, channels] = this.requireImageShape(name, x)
+    // The outputs are the principal components of a patch, and their negatives.
     const out = 2 * WHITENING_SIDE * WHITENING_SIDE * channels
     const filters = this.addStateSlot(
       `${name}.filters`,
@@ -567,7 +573,11 @@ export class ModelBuilder {
     return slot
   }
 
-  parameter(defaultName: string, shape: number[], init: Init = zero, rate = 1): Parameter {
+  /**
+   * Adds a parameter, or returns the earlier one to which it is tied. `rate` is a factor on its
+   * learning rate.
+   */
+  parameter(defaultName: string, shape: number[], init: Init = ZERO_INIT, rate = 1): Parameter {
     const nameOverride = this.nameOverrides.shift()
     const name = nameOverride ?? defaultName
     const tied =

@@ -17,7 +17,7 @@ function convolutional(): Model {
   const stem = g.conv('stem', scaled, { out: 8, kernel: 7, stride: 2, pad: 3 })
   const first = g.activation(
     'stem.act',
-    g.batchNorm('stem.norm', stem, 'batch', { epsilon: 1e-3, follow: 0.01 }),
+    g.batchNorm('stem.norm', stem, 'batch', { epsilon: 1e-3, momentum: 0.01 }),
     'hard-swish',
   )
   const x = g.pool('stem.pool', first, { kind: 'max', kernel: 3, stride: 2, pad: 1 })

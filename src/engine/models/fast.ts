@@ -2,11 +2,11 @@ import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
 /**
- * The logits are divided by this. With larger ones, the model would be overconfident in its first
- * steps.
+ * The head is scaled so that the logits are this many times smaller. With larger logits, the model
+ * would be overconfident in its first steps.
  */
 const LOGIT_DIVISOR = 9
-const GROUPS = 4
+const NORM_GROUPS = 4
 
 /**
  * A small network that learns quickly, after Keller Jordan, "94% on CIFAR-10 in 3.29 Seconds on a
@@ -26,20 +26,28 @@ export function buildFastCnn(
     g.gelu(
       `${layerName}.gelu`,
       normalization === 'group'
-        ? g.groupNorm(`${layerName}.norm`, x, GROUPS)
+        ? g.groupNorm(`${layerName}.norm`, x, NORM_GROUPS)
         : g.batchNorm(`${layerName}.norm`, x, 'parts'),
     )
   let x = g.input
   for (const [i, out] of channels.entries()) {
-    const group = `group${i + 1}`
-    x = g.maxPool(`${group}.pool`, g.conv(`${group}.conv1`, x, { out, kernel: 3, pad: 1 }), 2)
-    x = addNormAndGelu(`${group}.first`, x)
-    x = addNormAndGelu(`${group}.second`, g.conv(`${group}.conv2`, x, { out, kernel: 3, pad: 1 }))
+    const stageName = `group${i + 1}`
+    x = g.maxPool(
+      `${stageName}.pool`,
+      g.conv(`${stageName}.conv1`, x, { out, kernel: 3, pad: 1 }),
+      2,
+    )
+    x = addNormAndGelu(`${stageName}.first`, x)
+    x = addNormAndGelu(
+      `${stageName}.second`,
+      g.conv(`${stageName}.conv2`, x, { out, kernel: 3, pad: 1 }),
+    )
   }
   const [height] = g.shapeOf(x)
   x = g.flatten('flatten', g.maxPool('pool', x, height))
   const bound = 1 / Math.sqrt(g.shapeOf(x)[0]) / LOGIT_DIVISOR
-  // Weights that are smaller by a factor also take smaller steps, by its square.
+  // Dividing the logits by d is the same as dividing the head's weights by d, and their learning
+  // rate by d^2.
   g.dense('head', x, classes, {
     weight: { kind: 'uniform', bound },
     bias: null,

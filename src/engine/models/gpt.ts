@@ -17,8 +17,8 @@ export function isTextModel(name: string): name is keyof typeof sizes {
 /** A token is a byte: see data/vocabulary.ts. */
 const VOCABULARY = 256
 const HEAD_WIDTH = 32
-/** deviation of the first weights */
-const STD = 0.02
+/** The standard deviation of the initial weights. */
+const INIT_STD = 0.02
 
 /**
  * GPT-2 (Radford et al., "Language Models are Unsupervised Multitask Learners", 2019) in small:
@@ -31,11 +31,11 @@ const STD = 0.02
 export function gpt(name: keyof typeof sizes): Model {
   const { context, width, blocks } = sizes[name]
   const g = new ModelBuilder([1, context, 1])
-  const dense = (at: string, x: Wire, out: number, std = STD) =>
-    g.dense(at, x, out, { weight: { kind: 'normal', std }, bias: null })
-  const residualStd = STD / Math.sqrt(2 * blocks)
+  const dense = (layerName: string, x: Wire, out: number, std = INIT_STD) =>
+    g.dense(layerName, x, out, { weight: { kind: 'normal', std }, bias: null })
+  const residualStd = INIT_STD / Math.sqrt(2 * blocks)
 
-  let x = g.embedding('embedding', g.input, { vocabulary: VOCABULARY, width, std: STD })
+  let x = g.embedding('embedding', g.input, { vocabulary: VOCABULARY, width, std: INIT_STD })
   for (let i = 0; i < blocks; i++) {
     const block = `block${i}`
     let h = dense(`${block}.attention.qkv`, g.layerNorm(`${block}.norm1`, x), 3 * width)

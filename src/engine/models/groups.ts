@@ -26,13 +26,16 @@ export const hasFrozen = ({ frozen, layers }: GroupChoice): boolean =>
 export const hasGroups = (choice: GroupChoice): boolean =>
   choice.personal !== 'none' || hasFrozen(choice)
 
-/** The tensors of a layer, or of an operation of a plan. */
+/**
+ * Lists the parameters of a layer, or of an operation of a plan. They are the fields that have an
+ * `init`.
+ */
 export const listLayerParameters = (layer: object): Parameter[] =>
   Object.values(layer).filter((value) => value instanceof Object && 'init' in value)
 
 export const isTrained = ({ group }: Parameter): boolean => group !== 'frozen'
 
-/** Number of values in a group; without one, of those that are shared. */
+/** Counts the values in a group, or the shared values if no group is given. */
 export const sizeOfGroup = (tensors: readonly (Parameter | StateSlot)[], group?: Group): number =>
   sum(tensors.map((tensor) => (tensor.group === group ? tensor.size : 0)))
 
@@ -40,6 +43,10 @@ type Preset = (node: Node, isHead: boolean) => boolean
 const head: Preset = (_, isHead) => isHead
 const normalization: Preset = ({ layer }) => layer.op.endsWith('-norm')
 
+/**
+ * Named choices of layers. `fedper`, `fedbn` and `ffa-lora` are the methods that keep these layers
+ * personal or frozen.
+ */
 const presets = new Map<string, Preset>(
   Object.entries({
     head,
@@ -110,15 +117,15 @@ export function withGroups(model: Model, choice: GroupChoice): Model {
   if (!hasGroups(choice)) return model
   const personal = selectTensorNames(model, choice.personal)
   const frozen = selectTensorNames(model, choice.frozen)
-  for (const name of model.fixed ?? []) frozen.add(name)
+  for (const name of model.alwaysFrozen ?? []) frozen.add(name)
   const key = JSON.stringify([choice.personal, choice.frozen])
-  const byChoice = groupedModels.get(model) ?? new Map<string, Model>()
-  const grouped =
-    byChoice.get(key) ??
-    layOutByGroups(model, (name) =>
-      frozen.has(name) ? 'frozen' : personal.has(name) ? 'personal' : undefined,
-    )
-  groupedModels.set(model, byChoice.set(key, grouped))
+  const modelsByChoice = groupedModels.get(model) ?? new Map<string, Model>()
+  const getGroup = (name: string): Group | undefined => {
+    if (frozen.has(name)) return 'frozen'
+    return personal.has(name) ? 'personal' : undefined
+  }
+  const grouped = modelsByChoice.get(key) ?? layOutByGroups(model, getGroup)
+  groupedModels.set(model, modelsByChoice.set(key, grouped))
   return grouped
 }
 
@@ -144,6 +151,8 @@ export function layOutByGroups(
     const layerParameters = listLayerParameters(layer)
     for (const tensor of layerParameters) tensor.group = getGroup(tensor.name)
     followsTrainedLayer ||= layerParameters.some(isTrained)
+    // A layer moves to the base if all its tensors are frozen and untied, and the backward pass can
+    // do without their gradients.
     const canBeInBase =
       OPS_WITH_OPTIONAL_GRADIENT.includes(layer.op) ||
       (layer.op === 'tokens' && !followsTrainedLayer)
@@ -155,19 +164,19 @@ export function layOutByGroups(
       for (const slot of [layer.mean, layer.variance]) {
         if (layer.bias.group === 'personal') slot.group = 'personal'
         // With a momentum of 0, the statistics never change.
-        if (layer.follow === 0) slot.group = 'frozen'
+        if (layer.momentum === 0) slot.group = 'frozen'
         state.push(slot)
       }
     return { ...node, layer }
   })
-  const baseSize = layOut(base, model.base?.size)
+  const baseSize = assignOffsets(base, model.base?.size)
   return {
     ...model,
     nodes,
     parameters,
-    size: layOut(parameters),
+    size: assignOffsets(parameters),
     state,
-    stateSize: layOut(state),
+    stateSize: assignOffsets(state),
     ...(baseSize > 0 && {
       base: { parameters: [...(model.base?.parameters ?? []), ...base], size: baseSize },
     }),
@@ -175,7 +184,7 @@ export function layOutByGroups(
 }
 
 /** Sorts tensors by group, gives them their offsets, and returns where they end. */
-function layOut(tensors: (Parameter | StateSlot)[], start = 0): number {
+function assignOffsets(tensors: (Parameter | StateSlot)[], start = 0): number {
   const order = [undefined, 'personal', 'frozen']
   let end = start
   for (const tensor of tensors.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group))) {

@@ -53,6 +53,7 @@ const stepSchema = z.discriminatedUnion('op', [
   step(['conv'], { out: count, groups: count, ...window }),
   step(['dense'], { out: count }),
   step(['pool'], { kind: z.enum(['max', 'mean']), countsPadding: z.boolean(), ...window }),
+  /** `follow` is the momentum of the running statistics. */
   step(['batch-norm'], { epsilon, follow: z.number() }),
   step(['group-norm'], { epsilon, groups: count }),
   step(['layer-norm'], { epsilon }),
@@ -168,10 +169,13 @@ export const stripGraphSteps = (json: string): string => json.replace(/,"normali
 /** Lists each tensor once, in the order in which their values are stored and sent. */
 export const listGraphTensors = ({
   steps,
-  kept = [],
+  kept: unusedTensors = [],
 }: Pick<LayerGraph, 'steps' | 'kept'>): OriginalTensor[] => [
   ...new Map(
-    [...steps.flatMap(({ tensors = [] }) => tensors), ...kept].map((tensor) => [tensor[0], tensor]),
+    [...steps.flatMap(({ tensors = [] }) => tensors), ...unusedTensors].map((tensor) => [
+      tensor[0],
+      tensor,
+    ]),
   ).values(),
 ]
 
@@ -190,7 +194,7 @@ export const countHeadClasses = ({ out }: Head): number => Math.max(2, out)
  */
 export function buildImportedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const graph = readLayerGraph(extras.layers)
-  const { file, frozen = [], kept = [] } = graph
+  const { file, frozen = [], kept: unusedTensors = [] } = graph
   const g = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
   const wires = [adaptInput(g, graph, extras.pixels)]
   for (const step of resizeHead(graph, classes)) {
@@ -198,15 +202,16 @@ export function buildImportedModel({ imageShape, classes }: DataShape, extras: M
     wires.push(addGraphStep(g, step, wires))
   }
   let logits = wires[wires.length - 1]
+  // A single logit z becomes the two logits 0 and z: the crop pads a zero in front.
   if (String(g.shapeOf(logits)) === '1')
     logits = g.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
   if (String(g.shapeOf(logits)) !== String(classes))
     throw createModelError(
       `${file} gives ${g.shapeOf(logits).join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`,
     )
-  for (const [name, shape] of kept) g.parameter(name, [computeProduct(shape)])
-  const fixed = [...frozen, ...kept.map(([name]) => name)]
-  const model = { ...g.build('own-layers'), extras, fixed }
+  for (const [name, shape] of unusedTensors) g.parameter(name, [computeProduct(shape)])
+  const frozenNames = [...frozen, ...unusedTensors.map(([name]) => name)]
+  const model = { ...g.build('own-layers'), extras, alwaysFrozen: frozenNames }
   checkSize(model)
   const names = new Set(listGraphTensors(graph).map(([name]) => name))
   const isEachNamedOnce = [...model.parameters, ...model.state].every(({ name }) =>
@@ -216,7 +221,7 @@ export function buildImportedModel({ imageShape, classes }: DataShape, extras: M
     throw createModelError(
       'its steps do not name each of their tensors, or several share running statistics',
     )
-  if (model.parameters.every(({ name }) => fixed.includes(name)))
+  if (model.parameters.every(({ name }) => frozenNames.includes(name)))
     throw createModelError('none of its tensors has requires_grad')
   return model
 }
@@ -246,15 +251,15 @@ function resizeHead({ file, steps, frozen = [] }: LayerGraph, classes: number): 
  * description.
  */
 function checkSize({ size, nodes }: Model): void {
-  const values = nodes.reduce(
+  const activationCount = nodes.reduce(
     (total, { layer, shape }) => total + (layer.op === 'reshape' ? 0 : computeProduct(shape)),
     0,
   )
   const { parameters, values: maxValues } = IMPORT_LIMITS
   if (size > parameters) throw createModelError(`it has ${size} parameters; allowed: ${parameters}`)
-  if (values > maxValues)
+  if (activationCount > maxValues)
     throw createModelError(
-      `it computes ${values} values for an image; allowed: ${maxValues}. Export it for smaller images`,
+      `it computes ${activationCount} values for an image; allowed: ${maxValues}. Export it for smaller images`,
     )
 }
 
@@ -272,7 +277,8 @@ function adaptInput(
       `${file} takes images of ${input.join(' x ')}, and the data has ${dataShape.join(' x ')}; images are only scaled to squares, and colors are not removed`,
     )
   const target = normalization === 'dataset' ? pixels : normalization
-  const forChannel = (values: readonly number[], channel: number) => values[channel] ?? values[0]
+  const forChannel = (activationCount: readonly number[], channel: number) =>
+    activationCount[channel] ?? activationCount[0]
   const factors = [0, 1, 2].map((c) => forChannel(pixels.std, c) / forChannel(target.std, c))
   const offsets = [0, 1, 2].map(
     (c) => (forChannel(pixels.mean, c) - forChannel(target.mean, c)) / forChannel(target.std, c),
@@ -290,6 +296,7 @@ function adaptInput(
  */
 export function addGraphStep(g: ModelBuilder, step: GraphStep, wires: readonly Wire[]): Wire {
   const { op, from, tensors = [] } = step
+  // A layer is named after its first tensor: `conv1.weight` gives `conv1`.
   const name = tensors[0]?.[0].replace(/\.[^.]*$/, '') ?? `${op} ${wires.length}`
   const fixedArity = op === 'add' || op === 'multiply' ? 2 : 1
   const inputCount = op === 'concat' ? from.length : fixedArity
@@ -316,7 +323,7 @@ export function addGraphStep(g: ModelBuilder, step: GraphStep, wires: readonly W
     case 'pool':
       return g.pool(name, x, step)
     case 'batch-norm':
-      return g.batchNorm(name, x, 'batch', step)
+      return g.batchNorm(name, x, 'batch', { epsilon: step.epsilon, momentum: step.follow })
     case 'group-norm':
       return g.groupNorm(name, x, step.groups, 'group-norm', step.epsilon)
     case 'layer-norm':

@@ -1,3 +1,7 @@
+/*
+ * The list of all models, and the function that builds one by its name.
+ */
+
 import type { Matrix } from '../base/orthogonal.ts'
 import { buildBenchmarkModel } from './benchmarks.ts'
 import { cnn } from './cnn.ts'
@@ -44,10 +48,9 @@ export type ModelName = (typeof modelNames)[number]
  * @throws LabError `model`
  */
 export function buildUserModel(data: DataShape, extras: ModelExtras): Model {
-  return (isImported({ model: 'own-layers', ...extras }) ? buildImportedModel : buildOwnLayers)(
-    data,
-    extras,
-  )
+  return isImported({ model: 'own-layers', ...extras })
+    ? buildImportedModel(data, extras)
+    : buildOwnLayers(data, extras)
 }
 
 const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Model> = {
@@ -59,6 +62,7 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
     buildFastCnn('fast-narrow-bn', [32, 64, 64], 'batch', data, extras),
   'fast-wide-bn': (data, extras) =>
     buildFastCnn('fast-wide-bn', [64, 256, 256], 'batch', data, extras),
+  /** The number is the count of residual blocks in each stage. */
   'resnet20-gn': (data, extras) => resnet('resnet20-gn', 3, 'group', data, extras),
   'resnet20-bn': (data, extras) => resnet('resnet20-bn', 3, 'batch', data, extras),
   'resnet20-evonorm': (data, extras) => resnet('resnet20-evonorm', 3, 'evo', data, extras),
@@ -74,10 +78,11 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   'cnn-dropout': (data, extras) => buildBenchmarkModel('cnn-dropout', data, extras),
   'cnn-leaf': (data, extras) => buildBenchmarkModel('cnn-leaf', data, extras),
   'cnn-fedavg': (data, extras) => buildBenchmarkModel('cnn-fedavg', data, extras),
+  /** The boolean turns on the paper's changes for small data sets. */
   vit: (data, extras) => vit('vit', false, data, extras),
   'vit-sl': (data, extras) => vit('vit-sl', true, data, extras),
   'dinov2-small': dinov2,
-  // For text, the number of classes is that of the authors, and all text has the same bytes.
+  // Models of text do not depend on the data: they always predict one of 256 bytes.
   'gpt-tiny': () => gpt('gpt-tiny'),
   'gpt-small': () => gpt('gpt-small'),
 }

@@ -4,7 +4,7 @@ import type { DataShape, Model, ModelExtras } from './types.ts'
 /**
  * The CIFAR ResNet of He et al. with 1x1 shortcuts (option B) and GroupNorm(2), BatchNorm or
  * EvoNorm(8). For 10 classes it has 272,474 parameters with three blocks per stage, and 855,770
- * with nine. Layers and parameters have the order of the reference model cases.
+ * with nine. Layers and parameters are in the order that the tests' reference models have.
  */
 export function resnet(
   name: string,
@@ -40,6 +40,7 @@ export function resnet(
       x = relu(block, g.add(`${block}.add`, h, shortcut))
     }
   x = g.meanPool('pool', x)
+  /** The bound is PyTorch's default, 1 / sqrt(64 inputs). */
   g.dense('head', x, classes, {
     weight: { kind: 'uniform', bound: 1 / 8 },
     bias: { kind: 'uniform', bound: 1 / 8 },

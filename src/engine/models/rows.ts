@@ -32,23 +32,23 @@ export function addDefaultDense(g: ModelBuilder, name: string, x: Wire, out: num
 }
 
 /**
- * Adds the head, which computes the logits of the classes, or the output of a regression. `number`
- * marks the older form of regression, whose output becomes logits over steps of the target
- * (stepped-head.ts).
+ * Adds the head, which computes the logits of the classes, or the output of a regression. With
+ * `steppedTarget`, the older form of regression, a fixed layer turns that output into logits over
+ * steps of the target (stepped-head.ts).
  */
 export function addHead(
   g: ModelBuilder,
   x: Wire,
   classes: number,
-  { number, regression }: ModelExtras,
+  { steppedTarget, regression }: ModelExtras,
 ): void {
-  const head = addDefaultDense(g, 'head', x, number || regression ? 1 : classes)
-  if (number) g.dense('steps', head, classes, { ...steppedHeadInit, rate: 0, biasRate: 0 })
+  const head = addDefaultDense(g, 'head', x, steppedTarget || regression ? 1 : classes)
+  if (steppedTarget) g.dense('steps', head, classes, { ...steppedHeadInit, rate: 0, biasRate: 0 })
 }
 
 /**
- * Octiles of the standard normal distribution, and one knot in each tail. Features are
- * standardized, so no quantile of anybody's rows is needed.
+ * The knots are the octiles of the standard normal distribution, and one more in each tail.
+ * Features are standardized, so the knots need no quantiles of the users' private rows.
  */
 const KNOTS = [-2.5, -1.15, -0.67, -0.32, 0, 0.32, 0.67, 1.15, 2.5]
 
@@ -76,7 +76,9 @@ function addPiecewiseLinearEncoding(g: ModelBuilder): Wire {
       KNOTS.map((knot) => -knot),
     ),
   )
-  const differences = KNOTS.flatMap((_, knot) =>
+  // Ramp r is (hinge r - hinge r + 1) / width. These are the weights [knots, ramps] that compute
+  // it.
+  const rampWeights = KNOTS.flatMap((_, knot) =>
     widths.map((width, ramp) => (Number(knot === ramp) - Number(knot === ramp + 1)) / width),
   )
   return g.flatten(
@@ -84,7 +86,7 @@ function addPiecewiseLinearEncoding(g: ModelBuilder): Wire {
     addFrozenDense(
       'ramps',
       hinges,
-      differences,
+      rampWeights,
       widths.map(() => -0.5),
     ),
   )

@@ -18,7 +18,10 @@ export type Init =
    */
   | { kind: 'identity'; bound: number }
 
-/** A tensor without a group is shared (groups.ts). */
+/**
+ * A personal tensor is trained but never sent, and a frozen one is not trained. A tensor without a
+ * group is shared: trained and sent (groups.ts).
+ */
 export type Group = 'personal' | 'frozen'
 
 /** A named part of the flat parameter vector, row-major in its shape. */
@@ -37,23 +40,23 @@ export interface Parameter {
   /** whether `offset` is in the model's base instead */
   isBase?: boolean
   /**
-   * only in a plan: whether it is read from the vector of folded parameters instead, at the same
-   * offset (`Fold` in plan/operations.ts)
+   * Only in a compiled plan: whether a BatchNorm is folded into this parameter. It is then read
+   * from the vector of folded parameters, at the same offset (`Fold` in plan/operations.ts).
    */
   isFolded?: boolean
 }
 
 /**
- * The frozen layers, in a separate flat vector. Values that are not given are random, which
- * suffices to test and time a device.
+ * The base of a model: its frozen layers, in a separate flat vector. Values that neither `packed`
+ * nor `runValues` gives are random, which suffices to test and time a device.
  */
 export interface Base {
   parameters: Parameter[]
   size: number
   /** The packed file of the pretrained parameters, which come first (backbone-file.ts). */
   packed?: Uint8Array
-  /** The values of the parameters that a run has frozen. */
-  own?: Float32Array
+  /** The values of the remaining parameters: those that the settings of a run have frozen. */
+  runValues?: Float32Array
 }
 
 /**
@@ -74,8 +77,9 @@ export interface StateSlot {
 export const WHITENING_SIDE = 2
 
 /**
- * Batch normalization uses the batch's statistics in training, and the running ones in all other
- * modes.
+ * How a model is computed. Batch normalization uses the batch's statistics in `training`, and the
+ * running ones in all other modes. A `FrozenMode` trains with running statistics that no longer
+ * change.
  */
 export type Mode = 'training' | FrozenMode | 'evaluation'
 
@@ -113,13 +117,13 @@ export type Layer =
   /**
    * Normalizes each channel over the batch and all positions. Training divides by the batch's
    * standard deviation (variance over the count n) and updates the running statistics (variance
-   * over n - 1), which become (1 - follow) old + follow new. Evaluation uses the running
-   * statistics, and so does training if `follow` is 0, like a module in PyTorch's `eval()`.
+   * over n - 1), which become (1 - momentum) old + momentum new. Evaluation uses the running
+   * statistics, and so does training if `momentum` is 0, like a module in PyTorch's `eval()`.
    */
   | {
       op: 'batch-norm'
       epsilon: number
-      follow: number
+      momentum: number
       scale: Parameter
       bias: Parameter
       mean: StateSlot
@@ -218,13 +222,13 @@ export interface Model {
   size: number
   parameters: Parameter[]
   /** the names of parameters that are frozen whatever the settings say */
-  fixed?: string[]
+  alwaysFrozen?: string[]
   base?: Base
   /**
    * Over which images batch normalization computes its statistics in training: all of a batch, or
    * each of the parts into which it is divided (backends/parts.ts). Absent: there is none.
    */
-  normalizes?: 'batch' | 'parts'
+  batchNormScope?: 'batch' | 'parts'
   /** length of the state vector, 0 for most models */
   stateSize: number
   state: StateSlot[]
@@ -244,10 +248,10 @@ export interface ModelExtras {
   /** for models of rows: whether they have a single output, trained with the squared error */
   regression?: boolean
   /**
-   * For tables whose layout has version 1: whether the target is a number that is divided into
-   * steps, which count as classes (stepped-head.ts).
+   * Whether this is the older form of regression, for tables whose layout has version 1. The target
+   * is rounded to one of a few steps, which count as classes (stepped-head.ts).
    */
-  number?: boolean
+  steppedTarget?: boolean
   /** for `own-layers`: the layers, as JSON */
   layers?: string
   /** for the pretrained model: its adapters */

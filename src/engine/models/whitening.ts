@@ -21,8 +21,8 @@ export function computePatchMoments(
 ): Float32Array {
   const [height, width, channels] = imageShape
   const pixels = normalizeImages(images, imageShape)
-  const values = WHITENING_SIDE * WHITENING_SIDE * channels
-  const sums = new Float64Array(values * values)
+  const patchSize = WHITENING_SIDE * WHITENING_SIDE * channels
+  const sums = new Float64Array(patchSize * patchSize)
   const rowLength = width * channels
   const corners = listOffsets(
     height - WHITENING_SIDE + 1,
@@ -32,18 +32,24 @@ export function computePatchMoments(
   )
   const offsetsInSquare = listOffsets(WHITENING_SIDE, rowLength, WHITENING_SIDE * channels, 1)
   let patchCount = 0
-  for (let image = 0; image < pixels.length; image += height * rowLength) {
-    for (let i = 0; i < values; i++)
+  for (let imageOffset = 0; imageOffset < pixels.length; imageOffset += height * rowLength) {
+    for (let i = 0; i < patchSize; i++)
       for (let j = 0; j <= i; j++) {
-        const first = image + offsetsInSquare[i]
-        const second = image + offsetsInSquare[j]
-        sums[i * values + j] = addProducts(sums[i * values + j], pixels, corners, first, second)
+        const first = imageOffset + offsetsInSquare[i]
+        const second = imageOffset + offsetsInSquare[j]
+        sums[i * patchSize + j] = addProducts(
+          sums[i * patchSize + j],
+          pixels,
+          corners,
+          first,
+          second,
+        )
       }
     patchCount += corners.length
   }
   return Float32Array.from(sums, (_, k) => {
-    const [i, j] = [Math.floor(k / values), k % values]
-    return sums[Math.max(i, j) * values + Math.min(i, j)] / patchCount
+    const [i, j] = [Math.floor(k / patchSize), k % patchSize]
+    return sums[Math.max(i, j) * patchSize + Math.min(i, j)] / patchCount
   })
 }
 
@@ -82,21 +88,21 @@ function addProducts(
  * moments, and for their negatives.
  */
 export async function computeWhiteningFilters(moments: Float32Array): Promise<Float32Array> {
-  // Most training threads never need it.
+  // The library is loaded on demand, since most training threads never need it.
   const { EigenvalueDecomposition, Matrix } = await import('ml-matrix')
-  const values = Math.sqrt(moments.length)
+  const patchSize = Math.sqrt(moments.length)
   const { eigenvectorMatrix, realEigenvalues } = new EigenvalueDecomposition(
-    Matrix.from1DArray(values, values, moments),
+    Matrix.from1DArray(patchSize, patchSize, moments),
     {
       assumeSymmetric: true,
     },
   )
-  const filters = new Float32Array(values * 2 * values)
-  for (let component = 0; component < values; component++) {
+  const filters = new Float32Array(patchSize * 2 * patchSize)
+  for (let component = 0; component < patchSize; component++) {
     const deviation = Math.sqrt(Math.max(0, realEigenvalues[component]) + MIN_VARIANCE)
-    for (let i = 0; i < values; i++) {
-      filters[i * 2 * values + component] = eigenvectorMatrix.get(i, component) / deviation
-      filters[i * 2 * values + values + component] =
+    for (let i = 0; i < patchSize; i++) {
+      filters[i * 2 * patchSize + component] = eigenvectorMatrix.get(i, component) / deviation
+      filters[i * 2 * patchSize + patchSize + component] =
         -eigenvectorMatrix.get(i, component) / deviation
     }
   }

@@ -17,6 +17,7 @@ export const beta = coefficient(
   'Momentum coefficient: how much of the old momentum is kept at each step',
 )
 
+/** The interpolation factor of stochastic unified momentum (Yan et al. 2018). */
 export const s = z
   .number()
   .min(0)
@@ -31,7 +32,7 @@ export const localSteps = z
   .default(4)
   .describe('Gradient steps that each worker takes alone between two rounds of communication')
 
-/** For algorithms that gossip through public copies. */
+/** The consensus step size of compressed gossip, as in CHOCO-SGD. */
 export const gamma = positiveFraction(
   0.1,
   'Consensus step: 1 applies the whole mixed difference; smaller values are safer with strong compression',
@@ -49,6 +50,7 @@ export const outerLr = (defaultValue: number) =>
     .default(defaultValue)
     .describe('Learning rate of the outer step: 1 goes exactly as far as the local steps went')
 
+/** The kind of momentum, which Yu, Jin and Yang (2019) call Option I and Option II. */
 export const option = z
   .enum(['heavy-ball', 'nesterov'])
   .default('heavy-ball')

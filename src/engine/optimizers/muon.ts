@@ -36,11 +36,11 @@ export const muonSgdSchema = z.strictObject({
 })
 
 /**
- * What distinguishes the two forms. `others` is the optimizer of the weights that are no inner
- * matrices.
+ * What distinguishes the two forms. Muon itself only updates the inner matrices: those of all
+ * convolutions and dense layers but the last.
  */
 interface MuonForm {
-  others: Optimizer
+  otherWeightsOptimizer: Optimizer
   iterations: number
   /**
    * The weight decay that the gradients contain. It is subtracted first, since orthogonalization
@@ -49,13 +49,13 @@ interface MuonForm {
   decayInGradient?: number
   getStepScale(matrix: Matrix, eta: number): number
   /** Moves the matrices of x along their orthogonal steps. */
-  move(x: Vector, steps: Vector, eta: number): unknown
+  moveMatrices(x: Vector, steps: Vector, eta: number): unknown
 }
 
 function createMuon(
   beta: number,
   { memory, matrices, inFloat32 }: OptimizerParts,
-  { others, iterations, decayInGradient, getStepScale, move }: MuonForm,
+  { otherWeightsOptimizer, iterations, decayInGradient, getStepScale, moveMatrices }: MuonForm,
 ): Optimizer {
   const b = memory.vector('momentum of matrices')
   const direction = memory.scratch()
@@ -86,12 +86,12 @@ function createMuon(
       // The matrices get a zero gradient, so that the other optimizer only applies its weight decay
       // to them.
       for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
-      await others.step(x, g, eta)
-      await move(x, direction, eta)
+      await otherWeightsOptimizer.step(x, g, eta)
+      await moveMatrices(x, direction, eta)
     },
     restart() {
       b.zero()
-      others.restart()
+      otherWeightsOptimizer.restart()
     },
   }
 }
@@ -112,16 +112,17 @@ export const muon: OptimizerDefinition<typeof muonSchema> = {
   ],
   create: (config, parts) =>
     createMuon(config.matrixBeta, parts, {
-      others: adamw.create(config, parts),
+      otherWeightsOptimizer: adamw.create(config, parts),
       iterations: 5,
       getStepScale: ({ rows, columns }) => 0.2 * Math.sqrt(Math.max(rows, columns)),
-      move: (x, steps, eta) => x.add(-eta, steps),
+      moveMatrices: (x, steps, eta) => x.add(-eta, steps),
     }),
 }
 
 /**
- * As in K. Jordan's airbench, for short runs of networks that normalize: matrices keep one norm, so
- * only the learning rate decides by which angle a step turns them.
+ * Muon as in Keller Jordan's CIFAR-10 speed run (airbench), for short runs of networks with
+ * normalization. Each matrix is rescaled to a fixed norm, so only the learning rate decides by
+ * which angle a step turns it.
  */
 export const muonSgd: OptimizerDefinition<typeof muonSgdSchema> = {
   family: 'muon-sgd',
@@ -133,13 +134,15 @@ export const muonSgd: OptimizerDefinition<typeof muonSgdSchema> = {
   ],
   create: ({ matrixBeta, matrixRate, beta1 }, parts) =>
     createMuon(matrixBeta, parts, {
-      others: createMomentumSgd({ beta: beta1, nesterov: true }, parts.memory),
+      otherWeightsOptimizer: createMomentumSgd({ beta: beta1, nesterov: true }, parts.memory),
       iterations: 3,
       decayInGradient: parts.weightDecay,
       getStepScale: (_, eta) => eta * matrixRate,
-      async move(x, direction) {
-        x.gpu?.normalize(parts.matrices, ({ columns }) => Math.sqrt(columns))
-        if (x.gpu) return x.add(-1, direction)
+      async moveMatrices(x, direction) {
+        if (x.gpu) {
+          x.gpu.normalize(parts.matrices, ({ columns }) => Math.sqrt(columns))
+          return x.add(-1, direction)
+        }
         const [steps, weights] = [await direction.read(), await x.read()]
         for (const { offset, rows, columns } of parts.matrices) {
           const end = offset + rows * columns

@@ -24,7 +24,9 @@ export function hoistFirstToken(model: Model): Model {
   for (let i = firstTokenIndex - 1; i >= 0; i--)
     if (
       tokenwiseLayers.includes(model.nodes[i].layer.op) &&
-      model.nodes.every(({ inputs }, user) => firstTokenNodes.has(user) || !inputs.includes(i))
+      model.nodes.every(
+        ({ inputs }, consumer) => firstTokenNodes.has(consumer) || !inputs.includes(i),
+      )
     )
       firstTokenNodes.add(i)
 

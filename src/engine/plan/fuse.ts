@@ -35,18 +35,19 @@ export interface FusedStep {
  * nodes that follow it, if nothing else uses its value.
  */
 export function fuseLayers(model: Model): FusedStep[] {
-  const userCounts = model.nodes.map(() => 0)
-  for (const { inputs } of model.nodes) for (const input of inputs) userCounts[input]++
+  const consumerCounts = model.nodes.map(() => 0)
+  for (const { inputs } of model.nodes) for (const input of inputs) consumerCounts[input]++
   const canFuseFollowers = (nodeIndex: number) =>
-    userCounts[nodeIndex] === 1 && fusingLayers.includes(model.nodes[nodeIndex].layer.op)
+    consumerCounts[nodeIndex] === 1 && fusingLayers.includes(model.nodes[nodeIndex].layer.op)
 
   const mergedAway = new Set<number>()
   const steps = new Map<number, FusedStep>()
   model.nodes.forEach((node, output) => {
     const step = { node, inputs: node.inputs, residual: null, relu: false, output }
+    // An addition is merged into a dense layer before it, unless a normalization can take it.
     if (node.layer.op === 'add' && !node.inputs.some(canFuseFollowers)) {
       const dense = node.inputs.find(
-        (input) => userCounts[input] === 1 && model.nodes[input].layer.op === 'dense',
+        (input) => consumerCounts[input] === 1 && model.nodes[input].layer.op === 'dense',
       )
       if (dense === undefined) return steps.set(output, step)
       mergedAway.add(dense)
@@ -58,10 +59,12 @@ export function fuseLayers(model: Model): FusedStep[] {
         residual,
       })
     }
+    // A ReLU is merged into the normalization before it, with the residual addition between them if
+    // there is one.
     const reluInput = node.layer.op === 'relu' ? node.inputs[0] : null
     if (reluInput === null) return steps.set(output, step)
     const { layer, inputs } = model.nodes[reluInput]
-    const isResidualSum = layer.op === 'add' && userCounts[reluInput] === 1
+    const isResidualSum = layer.op === 'add' && consumerCounts[reluInput] === 1
     const normInSum = isResidualSum ? inputs.find(canFuseFollowers) : undefined
     const norm = canFuseFollowers(reluInput) ? reluInput : normInSum
     if (norm === undefined) return steps.set(output, step)
@@ -86,9 +89,10 @@ export function foldBatchNorms(steps: FusedStep[]): FusedStep[] {
   const usedValues = steps.flatMap(({ inputs, residual }) => [...inputs, residual])
   const mergedAway = new Set<FusedStep>()
   const foldedSteps = steps.map((step): FusedStep => {
-    const [norm, [input]] = [step.node.layer, step.inputs]
-    if (norm.op !== 'batch-norm' || usedValues.indexOf(input) !== usedValues.lastIndexOf(input))
-      return step
+    const norm = step.node.layer
+    const [input] = step.inputs
+    const hasOtherConsumer = usedValues.indexOf(input) !== usedValues.lastIndexOf(input)
+    if (norm.op !== 'batch-norm' || hasOtherConsumer) return step
     const convStep = steps.find(({ output }) => output === input)
     const conv = convStep?.node.layer
     if (

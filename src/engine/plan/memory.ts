@@ -1,3 +1,8 @@
+/*
+ * Assigns the regions of a plan, which are its tensors, to reusable slots of memory, as a compiler
+ * allocates registers.
+ */
+
 import { listRegions, type Operation, type Region } from './operations.ts'
 import { pairFusableOperations } from './pairs.ts'
 
@@ -10,7 +15,7 @@ export interface PlanMemory {
 }
 
 /**
- * Gives each region a slot from its first to its last operation, where a pair counts as one
+ * Gives each region a slot from its first to its last operation, where a fused pair counts as one
  * operation. A region takes the free slot that fits best, if it is at most twice its size, and
  * otherwise a new one. Regions in `outputRegions` keep their slot to the end.
  */

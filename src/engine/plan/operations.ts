@@ -127,8 +127,8 @@ export type Operation =
       y: Region
     }
   /**
-   * with a mask, dx becomes 0 wherever that is not positive, which is the gradient of the ReLU that
-   * has written it
+   * `mask` is the output of a ReLU before the convolution. dx becomes 0 wherever the mask is not
+   * positive, which applies that ReLU's gradient.
    */
   | {
       op: 'conv-input-gradient'
@@ -211,8 +211,8 @@ export type Operation =
    */
   | { op: 'copy'; box: Box; clearsRest: boolean; x: Region; y: Region }
   /**
-   * y [rows, to] becomes the addend, or zero, plus `factor` times x [rows, from], whose columns
-   * move right by `shift`; all multiples of 4
+   * y = addend + factor x, where the columns of x move right by `shift`. x has `from` columns and y
+   * has `to` columns. These two and `shift` are multiples of 4.
    */
   | {
       op: 'columns'

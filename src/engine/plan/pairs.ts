@@ -8,22 +8,23 @@ import { listRegions, type Operation, type Region } from './operations.ts'
  * complete before it is read.
  */
 export function pairFusableOperations(operations: Operation[]): Operation[][] {
-  const users = new Map<Region, Operation[]>()
+  const operationsByRegion = new Map<Region, Operation[]>()
   for (const operation of operations)
     for (const region of new Set(listRegions(operation)))
-      users.set(region, [...(users.get(region) ?? []), operation])
+      operationsByRegion.set(region, [...(operationsByRegion.get(region) ?? []), operation])
 
   const firstBySecond = new Map<Operation, Operation>()
   for (const second of operations) {
     const passedRegion = findFusableInput(second)
-    const [first, next, ...others] = (passedRegion && users.get(passedRegion)) ?? []
+    const [first, next, ...laterUsers] =
+      (passedRegion && operationsByRegion.get(passedRegion)) ?? []
     if (next !== second || (first.op === 'conv' && first.relu)) continue
-    // Backward operations need the result of a convolution, so it is written in any case. A
-    // gradient must not be used by any other operation.
+    // The output of a forward convolution may have further users, since a pair still writes it for
+    // the backward pass. A gradient is not written, so it must have no other user.
     const isPair =
       first.op === 'conv'
         ? first.y === passedRegion
-        : first.op === 'conv-input-gradient' && first.dx === passedRegion && others.length === 0
+        : first.op === 'conv-input-gradient' && first.dx === passedRegion && laterUsers.length === 0
     if (isPair) firstBySecond.set(second, first)
   }
   const pairedFirsts = new Set(firstBySecond.values())

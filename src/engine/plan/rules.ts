@@ -1,6 +1,7 @@
 /*
- * How each layer of a model becomes operations: those that compute its output, and those that
- * compute its gradients.
+ * How each layer of a model becomes operations of a plan: those that compute its output, and those
+ * that compute its gradients. A region is the memory of one tensor. `writer.contribute` adds to the
+ * gradient of a value; the `addend` that it passes is the sum so far.
  */
 
 import { isTrained, listLayerParameters } from '../models/groups.ts'
@@ -39,7 +40,7 @@ export interface PlacedLayer<L extends Layer = Layer> {
   fold?: Fold
 }
 
-/** What remains to be known of a layer after its forward operations are written. */
+/** A layer whose forward operations are written: its output, and how to write its backward pass. */
 export interface WrittenLayer {
   output: Region
   /** Writes the operations for the gradients of the parameters and inputs. */
@@ -107,15 +108,16 @@ const layerRules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
       placedLayer,
       writer.createRegion(`${name} statistics`, 2 * layer.scale.size),
     )
-    const from = writer.mode === 'training' && layer.follow > 0 ? 'batch' : 'running'
+    const from = writer.mode === 'training' && layer.momentum > 0 ? 'batch' : 'running'
     const batchNorm = {
       op: 'batch-norm',
       mean: layer.mean,
       variance: layer.variance,
       ...norm,
     } as const
+    // Calibration first measures the batch's statistics, and then normalizes with the running ones.
     if (writer.purpose === 'calibration') writer.emit({ ...batchNorm, from: 'batch', update: 0 })
-    const update = writer.purpose === 'gradient' && from === 'batch' ? layer.follow : 0
+    const update = writer.purpose === 'gradient' && from === 'batch' ? layer.momentum : 0
     writer.emit({ ...batchNorm, from, update })
     return {
       output: norm.y,
@@ -228,15 +230,14 @@ const layerRules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
 
   concat(writer, placedLayer) {
     const rows = multiplySizes(placedLayer.shape.slice(0, -1))
-    let first = 0
+    const outputWidth = multiplySizes(placedLayer.shape) / rows
+    let filledColumns = 0
     const boxes = placedLayer.inputs.map(({ size }) => {
       const width = size / writer.batch / rows
-      first += width
-      return createCropBox(
-        [rows, width],
-        [rows, multiplySizes(placedLayer.shape) / rows],
-        [0, width - first],
-      )
+      // A crop that starts at a negative column moves the input to the right.
+      const startColumn = 0 - filledColumns
+      filledColumns += width
+      return createCropBox([rows, width], [rows, outputWidth], [0, startColumn])
     })
     return writeCopy(writer, placedLayer, boxes)
   },
@@ -483,7 +484,9 @@ function writeConvolution(
 }
 
 /**
- * @param boxes for each input, what one example gives to the output. Several of them must fill it.
+ * Writes a layer that only moves values, such as a crop, a transpose or a concatenation.
+ * @param boxes for each input, the strided block that one example copies to the output. If there
+ * are several inputs, their blocks must fill the output.
  */
 function writeCopy(
   writer: PlanWriter,

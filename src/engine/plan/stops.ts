@@ -1,8 +1,12 @@
-/* Divides a forward pass before each BatchNorm, so that a calibration can stop there. */
+/*
+ * Divides a forward pass before each BatchNorm. Calibration, which measures the running statistics
+ * layer by layer, can stop at these points.
+ */
 
 import type { NetworkPlan } from './compile.ts'
 import { listRegions, type OperationOf, type Region } from './operations.ts'
 
+/** A point in a forward pass, just before a BatchNorm. */
 export interface Stop {
   /** the index of the BatchNorm among the plan's operations */
   index: number

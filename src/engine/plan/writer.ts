@@ -84,8 +84,9 @@ export class PlanWriter {
   }
 
   /**
-   * Operations overwrite the gradients of their parameters. So what other layers have given to tied
-   * ones is put aside, and added afterwards.
+   * Accumulates the gradients of tied parameters, which several layers share. An operation
+   * overwrites the gradients of its parameters. So the gradient that later layers have written is
+   * saved first, and added back afterwards.
    */
   accumulateTied(tied: Parameter[], writeGradients: () => void): void {
     const saveOperations = tied
@@ -102,16 +103,16 @@ export class PlanWriter {
   }
 
   /**
-   * Returns the gradient before the ReLU that has written y. A convolution that computes dy for y
-   * alone masks it on the way, which saves a pass.
+   * Returns the gradient of the input of the ReLU whose output is y. If a convolution computes dy,
+   * and nothing else uses dy, that convolution applies the ReLU's mask itself, which saves a pass.
    */
   backThroughRelu(y: Region, dy: Region): Region {
-    const [writer, ...readers] = this.operations.filter((operation) =>
+    const [producer, ...readers] = this.operations.filter((operation) =>
       listRegions(operation).includes(dy),
     )
     const isShared = [...this.gradients].some(([value, gradient]) => gradient === dy && value !== y)
-    if (writer.op === 'conv-input-gradient' && readers.length === 0 && !isShared) {
-      writer.mask = y
+    if (producer.op === 'conv-input-gradient' && readers.length === 0 && !isShared) {
+      producer.mask = y
       return dy
     }
     const dx = this.createRegion(`d ${y.name} before relu`, y.size)

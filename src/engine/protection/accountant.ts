@@ -36,6 +36,7 @@ export function computeEpsilon(releases: number, noise: number, delta = DELTA): 
     if (high > MAX_EPSILON) return Number.POSITIVE_INFINITY
     high *= 2
   }
+  // Bisection: 50 halvings reach the precision of a float64.
   for (let i = 0; i < 50; i++) {
     const middle = (low + high) / 2
     if (computeDelta(middle, mu) > delta) low = middle

@@ -28,6 +28,10 @@ export const robustAggregationNames = [
   'multi-krum',
   'geometric-median',
 ] as const
+/**
+ * How many Byzantine vectors a defense assumes: as many as the run has attackers, or a fixed share
+ * of all.
+ */
 export const byzantineBoundNames = ['attackers', 'fixed-share'] as const
 
 /**
@@ -59,10 +63,10 @@ export interface RobustRun extends AttackSettings, ParticipationSettings {
 export function explainWeakDefense(config: RobustRun): string | null {
   const { attackers, defence } = config
   const isGossip = findAlgorithm(config.algorithm)?.partners === 'neighbors'
-  const overwhelmed = findOverwhelmedWorker(config)
-  if (!overwhelmed) return null
-  const { combined, wrong } = overwhelmed
-  const workingDefenses = robustAggregationNames.filter(
+  const overwhelmedWorker = findOverwhelmedWorker(config)
+  if (!overwhelmedWorker) return null
+  const { vectorCount, byzantineCount } = overwhelmedWorker
+  const sufficientDefenses = robustAggregationNames.filter(
     (name) => name !== 'none' && !findOverwhelmedWorker({ ...config, defence: name }),
   )
   const workingTopologies = isGossip
@@ -77,12 +81,13 @@ export function explainWeakDefense(config: RobustRun): string | null {
     ...(toleratedAttackers
       ? [`at most ${toleratedAttackers} ${toleratedAttackers === 1 ? 'attacker' : 'attackers'}`]
       : []),
-    // On a ring, a worker has two neighbors however many there are.
+    // More workers do not always help: on a ring, each has two neighbors whatever their number. So
+    // the advice is tested with four times as many.
     ...(findOverwhelmedWorker({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
   ]
   const rule = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
   return (
-    `allowed here: ${['none', ...workingDefenses].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
+    `allowed here: ${['none', ...sufficientDefenses].join(', ')}. A worker combines ${vectorCount} vectors, and ${byzantineCount} can be Byzantine (attackers: ${attackers}); ` +
     `${defence} needs ${rule} for f Byzantine ones. Or take ${remedies.join(', or ') || 'the topology complete and more workers'}`
   )
 }
@@ -93,18 +98,21 @@ const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence 
  * Returns how many Byzantine vectors among this many a defense tolerates: 2 f + 2 < n for Krum
  * (Blanchard et al. 2017), a minority for the others.
  */
-const countTolerated = (defence: RobustRun['defence'], combined: number) =>
-  Math.max(0, (combined - (isKrum(defence) ? 3 : 1)) >> 1)
+const countTolerated = (defence: RobustRun['defence'], vectorCount: number) =>
+  Math.max(0, (vectorCount - (isKrum(defence) ? 3 : 1)) >> 1)
 
 /**
  * Finds the honest worker whose defense is overwhelmed by the most Byzantine vectors. Returns null
  * if there is none.
  */
-function findOverwhelmedWorker(config: RobustRun): { combined: number; wrong: number } | null {
-  const overwhelmed = countCombinedVectors(config).filter(
-    ({ combined, wrong }) => wrong > countTolerated(config.defence, combined),
+function findOverwhelmedWorker(
+  config: RobustRun,
+): { vectorCount: number; byzantineCount: number } | null {
+  const overwhelmedWorkers = countCombinedVectors(config).filter(
+    ({ vectorCount, byzantineCount }) =>
+      byzantineCount > countTolerated(config.defence, vectorCount),
   )
-  return overwhelmed.sort((a, b) => b.wrong - a.wrong)[0] ?? null
+  return overwhelmedWorkers.sort((a, b) => b.byzantineCount - a.byzantineCount)[0] ?? null
 }
 
 /**
@@ -122,20 +130,24 @@ export function warnOfWeakenedDefense(config: RobustRun): string | null {
  * Counts, for each honest worker, the vectors that it combines, its own included, and how many of
  * these can be Byzantine. The attackers are the last workers.
  */
-function countCombinedVectors(config: RobustRun): { combined: number; wrong: number }[] {
+function countCombinedVectors(
+  config: RobustRun,
+): { vectorCount: number; byzantineCount: number }[] {
   const { algorithm, attackers, workers } = config
   const participantCount = drawParticipants(config, workers, 0).length
   if (findAlgorithm(algorithm)?.partners !== 'neighbors')
     return workers === 1
       ? []
-      : [{ combined: participantCount, wrong: Math.min(attackers, participantCount) }]
+      : [{ vectorCount: participantCount, byzantineCount: Math.min(attackers, participantCount) }]
   if (participantCount < workers)
-    return [{ combined: participantCount, wrong: Math.min(attackers, participantCount - 1) }]
+    return [
+      { vectorCount: participantCount, byzantineCount: Math.min(attackers, participantCount - 1) },
+    ]
   const honestCount = Math.max(1, workers - attackers)
   const inNeighbors = listInNeighbors(resolveTopology(config), workers)
   return inNeighbors.slice(0, honestCount).map((from) => ({
-    combined: from.length + 1,
-    wrong: from.filter((rank) => rank >= honestCount).length,
+    vectorCount: from.length + 1,
+    byzantineCount: from.filter((rank) => rank >= honestCount).length,
   }))
 }
 
@@ -161,15 +173,19 @@ function listInNeighbors(topology: Topology, workers: number): number[][] {
  */
 export function countAssumedByzantine(
   { attackers, defence, defendAgainst }: Pick<RobustRun, 'attackers' | 'defence' | 'defendAgainst'>,
-  combined: number,
+  vectorCount: number,
 ): number {
   if (defendAgainst === 'fixed-share') {
-    if (isKrum(defence)) return countTolerated(defence, combined)
-    return combined < 3 ? 0 : Math.max(1, combined >> 2)
+    if (isKrum(defence)) return countTolerated(defence, vectorCount)
+    // The fixed share is a quarter, and at least one of three or more vectors.
+    return vectorCount < 3 ? 0 : Math.max(1, vectorCount >> 2)
   }
   // Even after workers have left, Krum still drops the farthest outlier. It would be a plain mean
   // if it assumed no Byzantine vector.
-  return Math.min(attackers, Math.max(isKrum(defence) ? 1 : 0, countTolerated(defence, combined)))
+  return Math.min(
+    attackers,
+    Math.max(isKrum(defence) ? 1 : 0, countTolerated(defence, vectorCount)),
+  )
 }
 
 /**
@@ -213,8 +229,8 @@ export function applyLabelAttack(
   { images, labels, targets }: Examples,
   classes: number,
 ): Examples {
-  const isWrong = config.attack === 'wrong-labels' && isAttacker(config, rank)
-  if (!isWrong) return { images, labels, targets }
+  const flipsLabels = config.attack === 'wrong-labels' && isAttacker(config, rank)
+  if (!flipsLabels) return { images, labels, targets }
   return {
     images,
     labels: labels.map((label) => classes - 1 - label),
@@ -229,8 +245,8 @@ export function applyLabelAttack(
 export const DIVERGED = 'training diverged'
 
 /**
- * Says what to do about a loss that is not finite. Messages with such values are never mixed, so
- * without an attack the worker's own steps were too long.
+ * Says what to do about a loss that is not finite. Messages with values that are not finite are
+ * never mixed in. So without an attack, the cause is that the worker's own steps were too long.
  */
 export function explainDivergence({
   attack,

@@ -9,6 +9,7 @@ import { tokenize } from '../data/vocabulary.ts'
  * 2019, The Secret Sharer.
  */
 
+/** The sentence must fit into the context of the smallest model. */
 const MAX_TOKENS = 64
 /**
  * Matches the text before the code, the code, and the rest. Invisible characters are refused,

@@ -1,6 +1,6 @@
 /*
- * Secure aggregation and differential privacy (DP-SGD), which stored settings call `masks` and
- * `noise`, and what they allow beside them.
+ * The settings of secure aggregation and differential privacy (DP-SGD). Stored settings call these
+ * `masks` and `noise`. A client is a simulated device that a worker plays for one round.
  */
 
 import { z } from 'zod'
@@ -69,10 +69,13 @@ export const mayDifferInSize = (config: ShardSizeSettings): boolean =>
   findUserData(config) !== undefined || hasUnevenShards(config)
 
 /**
- * Returns the share of the noise that each worker adds. With secure aggregation only sums are
- * visible, so the workers share it. Any N - 1 of them add the full noise, because each worker knows
- * its own part. That holds only if all parts have the same weight and batch size. Personal tensors
- * are in no sum, and later gradients depend on them, so they need all of the noise.
+ * Returns the share of the noise's standard deviation that each worker adds. With secure
+ * aggregation, only sums are visible, so the workers can split the noise. A worker can subtract its
+ * own part, so any N - 1 workers must add the full noise.
+ *
+ * Splitting needs equal weights and batch sizes on all workers. It also fails with personal
+ * tensors, which are never sent: later gradients depend on them, so each worker needs the full
+ * noise.
  */
 export function computeNoiseShare(
   config: PrivacySettings & ShardSizeSettings & { algorithm: AlgorithmConfig; personal: string },

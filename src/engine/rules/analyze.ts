@@ -33,16 +33,19 @@ export type Factor = number | ((scalars: StepScalars) => number)
 
 export interface Term {
   factor: Factor
-  of: Node
+  operand: Node
 }
 
 /** A vector in the dataflow graph, with its inputs. */
-export type Node = { readonly line: number /** the name that it gets */; name?: string } & (
-  | /** what is kept from earlier steps */ { kind: 'kept'; slot: string }
-  | { kind: 'gradient'; at: Node }
+export type Node = {
+  readonly line: number /** the name to which the rule assigns it */
+  name?: string
+} & (
+  | /** the value that a slot has from earlier steps */ { kind: 'kept'; slot: string }
+  | { kind: 'gradient'; point: Node }
   | { kind: 'combination'; terms: readonly Term[] }
-  | { kind: 'compressed'; of: Node }
-  | { kind: 'exchanged'; how: 'mix' | 'average'; of: Node; overSenders?: true }
+  | { kind: 'compressed'; operand: Node }
+  | { kind: 'exchanged'; method: 'mix' | 'average'; operand: Node; overSenders?: true }
 )
 
 /** The lines of a step, or of what follows at the end of a round. */
@@ -84,9 +87,9 @@ export { evaluateFactor }
 /** Memoizes a factor, so that it is computed once in a step, however often others use it. */
 function oncePerStep(factor: Factor): Factor {
   if (typeof factor === 'number') return factor
-  let last: { now: StepScalars; value: number } | null = null
+  let last: { scalars: StepScalars; value: number } | null = null
   return (scalars) => {
-    if (last?.now !== scalars) last = { now: scalars, value: factor(scalars) }
+    if (last?.scalars !== scalars) last = { scalars, value: factor(scalars) }
     return last.value
   }
 }
@@ -99,13 +102,17 @@ const reservedNames: Readonly<Record<string, string>> = {
 type Value = { factor: Factor } | { terms: Term[] }
 
 /** Analyzes a rule, or returns its problems in the order of their lines. */
-export function analyzeRule(text: string): { meaning: AnalyzedRule } | { problems: RuleProblem[] } {
+export function analyzeRule(
+  text: string,
+): { analyzedRule: AnalyzedRule } | { problems: RuleProblem[] } {
   const { rule, problems } = parseRule(text)
   if (problems.length > 0) return { problems }
   const analysis = new Analysis([...rule.steps, ...(rule.round?.lines ?? [])])
-  const meaning = analysis.run(rule.steps, rule.round)
+  const analyzedRule = analysis.run(rule.steps, rule.round)
   const sortedProblems = analysis.problems.sort((a, b) => a.line - b.line)
-  return meaning && sortedProblems.length === 0 ? { meaning } : { problems: sortedProblems }
+  return analyzedRule && sortedProblems.length === 0
+    ? { analyzedRule }
+    : { problems: sortedProblems }
 }
 
 class Analysis {
@@ -122,15 +129,15 @@ class Analysis {
   constructor(private readonly lines: readonly Assignment[]) {
     // A name is a vector if its expression contains one, directly or through other names. This
     // repeats until nothing changes.
-    for (let before = -1; before !== this.vectors.size; ) {
-      before = this.vectors.size
+    for (let previousCount = -1; previousCount !== this.vectors.size; ) {
+      previousCount = this.vectors.size
       for (const { name, value } of lines) if (this.isVector(value)) this.vectors.add(name)
     }
   }
 
   run(
     steps: readonly Assignment[],
-    round: { line: number; every: Expression; lines: Assignment[] } | null,
+    round: { line: number; interval: Expression; lines: Assignment[] } | null,
   ): AnalyzedRule | null {
     for (const assignment of this.lines)
       this.catchProblems(assignment.line, () => this.define(assignment))
@@ -180,20 +187,20 @@ class Analysis {
         const result = results.get(slot)
         if (result) visit(result)
       }
-    for (const { assigned } of blocks)
-      for (const { line, name, node } of assigned)
+    for (const { assignments } of blocks)
+      for (const { line, name, node } of assignments)
         if (!nodes.has(node))
           this.report(line, `“${name}” is computed here, but no line uses it to change the model`)
     if (![...nodes].some(({ kind }) => kind === 'gradient'))
       this.report(lastLine, 'no line uses the gradient g, so nothing would be learned')
     const exchanges = [...nodes].filter((node) => node.kind === 'exchanged')
-    const conflicting = exchanges.find(({ how }) => how !== exchanges[0].how)
+    const conflicting = exchanges.find(({ method }) => method !== exchanges[0].method)
     if (conflicting)
       this.report(
         conflicting.line,
         'a rule either mixes with neighbors or averages over all workers; this one does both',
       )
-    const results = ({ results }: BlockBuilder) => ({
+    const keepUsedResults = ({ results }: BlockBuilder) => ({
       results: new Map([...results].filter(([slot]) => slots.has(slot))),
     })
     const numbers = [...this.numbers].flatMap(([name, { assignment, factor }]) =>
@@ -204,8 +211,8 @@ class Analysis {
     return {
       numbers,
       stepsPerRound: this.stepsPerRound,
-      step: results(stepBlock),
-      round: roundBlock && results(roundBlock),
+      step: keepUsedResults(stepBlock),
+      round: roundBlock && keepUsedResults(roundBlock),
     }
   }
 
@@ -222,10 +229,12 @@ class Analysis {
     }
   }
 
-  private isVector(of: Expression): boolean {
-    if (of.kind === 'name') return this.vectors.has(of.name)
-    if (of.kind === 'number') return false
-    return of.kind === 'call' || of.parts.some((part) => this.isVector(part.of))
+  private isVector(expression: Expression): boolean {
+    if (expression.kind === 'name') return this.vectors.has(expression.name)
+    if (expression.kind === 'number') return false
+    return (
+      expression.kind === 'call' || expression.parts.some((part) => this.isVector(part.operand))
+    )
   }
 
   private define(assignment: Assignment): void {
@@ -233,20 +242,24 @@ class Analysis {
     if (Object.hasOwn(reservedNames, name))
       throw new RuleError(line, `“${name}” is ${reservedNames[name]}`)
     if (this.vectors.has(name)) return
-    const first = this.numbers.get(name)
-    if (first)
-      throw new RuleError(line, `“${name}” has a value already, from line ${first.assignment.line}`)
+    const earlierDefinition = this.numbers.get(name)
+    if (earlierDefinition)
+      throw new RuleError(
+        line,
+        `“${name}” has a value already, from line ${earlierDefinition.assignment.line}`,
+      )
     this.numbers.set(name, { assignment })
   }
 
-  private setRound({ every, line }: { every: Expression; line: number }): void {
-    const literal = every.kind === 'name' ? this.numbers.get(every.name)?.assignment.value : every
-    if (literal?.kind === 'number' && literal.isUnclear)
+  private setRound({ interval, line }: { interval: Expression; line: number }): void {
+    const literal =
+      interval.kind === 'name' ? this.numbers.get(interval.name)?.assignment.value : interval
+    if (literal?.kind === 'number' && literal.isAmbiguous)
       throw new RuleError(
         line,
         `the number of steps can be ${literal.value} or ${1_000 * literal.value}: write one of these`,
       )
-    const steps = this.evaluate(every, line, null)
+    const steps = this.evaluate(interval, line, null)
     const count = 'factor' in steps ? steps.factor : null
     if (
       typeof count !== 'number' ||
@@ -265,24 +278,26 @@ class Analysis {
   private evaluateNumber(name: string, line: number): Factor {
     if (name === 'eta') return ({ eta }) => eta
     if (name === 'N') return ({ size }) => size
-    const number = this.numbers.get(name)
-    if (!number) return this.failOnUndefined(name, line)
-    if (number.factor === undefined) {
+    const definition = this.numbers.get(name)
+    if (!definition) return this.failOnUndefined(name, line)
+    if (definition.factor === undefined) {
       // The name is removed during its evaluation, so that a circular definition finds it missing.
       this.numbers.delete(name)
-      const value = this.evaluate(number.assignment.value, number.assignment.line, null)
-      this.numbers.set(name, number)
-      number.factor = 'factor' in value ? oncePerStep(value.factor) : 0
+      const value = this.evaluate(definition.assignment.value, definition.assignment.line, null)
+      this.numbers.set(name, definition)
+      definition.factor = 'factor' in value ? oncePerStep(value.factor) : 0
     }
-    return number.factor
+    return definition.factor
   }
 
   private failOnUndefined(name: string, line: number): never {
     const isCircular = this.isAssigned(name)
+    // The advice suggests a number of steps for a capital such as K, and otherwise a momentum.
     const example = /^[A-Z]$/.test(name) ? 4 : 0.9
     const message = isCircular
       ? `“${name}” follows only from itself, so it would stay zero`
       : `“${name}” has no value. If it is a number, add a line such as ${name} = ${example}; if a vector, one that changes it`
+    // An error with an empty message is not reported again.
     if (this.reportedNames.has(name)) throw new RuleError(line, '')
     this.reportedNames.add(name)
     throw new RuleError(line, message)
@@ -320,7 +335,7 @@ class Analysis {
         return block.evaluateCall(expression, line)
       case 'sum': {
         const values = expression.parts.map((part) =>
-          scaleValue(this.evaluate(part.of, line, block), part.sign),
+          scaleValue(this.evaluate(part.operand, line, block), part.sign),
         )
         if (values.every((value) => 'factor' in value))
           return {
@@ -338,12 +353,12 @@ class Analysis {
       case 'product': {
         let factor: Factor = 1
         let vector: Value | null = null
-        for (const { of, isDivisor } of expression.parts) {
-          const value = this.evaluate(of, line, block)
+        for (const { operand, isDivisor } of expression.parts) {
+          const value = this.evaluate(operand, line, block)
           if (isDivisor && 'factor' in value && value.factor === 0)
             throw new RuleError(
               line,
-              `nothing can be divided by ${of.kind === 'name' ? `“${of.name}”, which is 0` : '0'}`,
+              `nothing can be divided by ${operand.kind === 'name' ? `“${operand.name}”, which is 0` : '0'}`,
             )
           if ('factor' in value)
             factor = isDivisor
@@ -391,26 +406,33 @@ const scaleValue = (value: Value, factor: Factor): Value =>
 /** Adds up the factors of each vector. */
 function mergeTerms(terms: readonly Term[]): Term[] {
   const factors = new Map<Node, Factor>()
-  for (const { of, factor } of terms) {
-    const before = factors.get(of)
-    factors.set(of, before === undefined ? factor : combineFactors(before, factor, (a, b) => a + b))
+  for (const { operand, factor } of terms) {
+    const previousFactor = factors.get(operand)
+    factors.set(
+      operand,
+      previousFactor === undefined
+        ? factor
+        : combineFactors(previousFactor, factor, (a, b) => a + b),
+    )
   }
-  return [...factors].filter(([, factor]) => factor !== 0).map(([of, factor]) => ({ of, factor }))
+  return [...factors]
+    .filter(([, factor]) => factor !== 0)
+    .map(([operand, factor]) => ({ operand, factor }))
 }
 
-/** What a vector directly follows from. */
+/** Lists the nodes from which a node is computed directly. */
 export function listInputs(node: Node): readonly Node[] {
-  if (node.kind === 'combination') return node.terms.map(({ of }) => of)
-  if (node.kind === 'gradient') return [node.at]
-  return node.kind === 'kept' ? [] : [node.of]
+  if (node.kind === 'combination') return node.terms.map(({ operand }) => operand)
+  if (node.kind === 'gradient') return [node.point]
+  return node.kind === 'kept' ? [] : [node.operand]
 }
 
 /** Builds the graph of a step or of a round, line by line. */
 class BlockBuilder implements Block {
   readonly results = new Map<string, Node>()
-  readonly assigned: { line: number; name: string; node: Node }[] = []
-  private readonly kept = new Map<string, Node>()
-  private readonly exchanged = new Map<Node, Node>()
+  readonly assignments: { line: number; name: string; node: Node }[] = []
+  private readonly slotNodes = new Map<string, Node>()
+  private readonly exchangeByInput = new Map<Node, Node>()
   /**
    * For each name that is used as `name_before`: the values that it had at those uses, with the
    * slot that keeps each.
@@ -427,15 +449,17 @@ class BlockBuilder implements Block {
     const node = this.toNode(this.analysis.evaluate(value, line, this), line)
     if (node.kind !== 'kept' && node.kind !== 'gradient') node.name ??= name
     this.results.set(name, node)
-    this.assigned.push({ line, name, node })
+    this.assignments.push({ line, name, node })
   }
 
   /** Adds a vector to the sum over the round. */
   addToRoundSum(name: string): void {
-    const terms = [this.getSlotNode(`${name} sum`, 0), this.getCurrentValue(name, 0)].map((of) => ({
-      of,
-      factor: 1,
-    }))
+    const terms = [this.getSlotNode(`${name} sum`, 0), this.getCurrentValue(name, 0)].map(
+      (operand) => ({
+        operand,
+        factor: 1,
+      }),
+    )
     this.results.set(`${name} sum`, { kind: 'combination', terms, line: 0 })
   }
 
@@ -448,10 +472,10 @@ class BlockBuilder implements Block {
   }
 
   evaluateName(name: string, moment: 'before' | 'start' | 'mean' | undefined, line: number): Value {
-    if (!moment) return { terms: [{ factor: 1, of: this.getCurrentValue(name, line) }] }
+    if (!moment) return { terms: [{ factor: 1, operand: this.getCurrentValue(name, line) }] }
     if (moment === 'start') {
       this.analysis.recordStartUse(name, line)
-      return { terms: [{ factor: 1, of: this.getSlotNode(`${name} start`, line) }] }
+      return { terms: [{ factor: 1, operand: this.getSlotNode(`${name} start`, line) }] }
     }
     if (moment === 'mean') {
       if (!this.isRound)
@@ -463,36 +487,36 @@ class BlockBuilder implements Block {
         terms: [
           {
             factor: 1 / this.analysis.recordMeanUse(name, line),
-            of: this.getSlotNode(`${name} sum`, line),
+            operand: this.getSlotNode(`${name} sum`, line),
           },
         ],
       }
     }
-    const scalars = this.getCurrentValue(name, line)
+    const currentValue = this.getCurrentValue(name, line)
     const slots = this.previousValueSlots.get(name) ?? new Map<Node, string>()
     const slot =
-      slots.get(scalars) ??
+      slots.get(currentValue) ??
       `${name} before${this.isRound ? ' round' : ''}${slots.size > 0 ? ` ${slots.size}` : ''}`
-    this.previousValueSlots.set(name, slots.set(scalars, slot))
-    this.results.set(slot, scalars)
-    return { terms: [{ factor: 1, of: this.getSlotNode(slot, line) }] }
+    this.previousValueSlots.set(name, slots.set(currentValue, slot))
+    this.results.set(slot, currentValue)
+    return { terms: [{ factor: 1, operand: this.getSlotNode(slot, line) }] }
   }
 
   evaluateCall(
-    { name, of, overSenders }: Extract<Expression, { kind: 'call' }>,
+    { name, operand, overSenders }: Extract<Expression, { kind: 'call' }>,
     line: number,
   ): Value {
     if (
-      of.kind === 'name' &&
-      !of.moment &&
-      !['x', 'g'].includes(of.name) &&
-      !this.analysis.isAssigned(of.name)
+      operand.kind === 'name' &&
+      !operand.moment &&
+      !['x', 'g'].includes(operand.name) &&
+      !this.analysis.isAssigned(operand.name)
     )
       throw new RuleError(
         line,
-        `“${of.name}” is ${name === 'grad' ? 'used' : 'sent'}, but never changes`,
+        `“${operand.name}” is ${name === 'grad' ? 'used' : 'sent'}, but never changes`,
       )
-    const value = this.analysis.evaluate(of, line, this)
+    const value = this.analysis.evaluate(operand, line, this)
     if ('factor' in value) throw new RuleError(line, `“${name}” takes a vector, such as ${name}(x)`)
     const node = this.toNode(value, line)
     if (overSenders) {
@@ -503,7 +527,10 @@ class BlockBuilder implements Block {
         )
       return {
         terms: [
-          { factor: 1, of: { kind: 'exchanged', how: 'average', of: node, line, overSenders } },
+          {
+            factor: 1,
+            operand: { kind: 'exchanged', method: 'average', operand: node, line, overSenders },
+          },
         ],
       }
     }
@@ -511,17 +538,23 @@ class BlockBuilder implements Block {
       terms: [
         {
           factor: 1,
-          of: name === 'grad' ? this.gradientAt(node, line) : this.applyFunction(name, node, line),
+          operand:
+            name === 'grad' ? this.gradientAt(node, line) : this.applyFunction(name, node, line),
         },
       ],
     }
   }
 
-  private applyFunction(name: 'mix' | 'average' | 'compress', of: Node, line: number): Node {
-    if (name === 'compress') return { kind: 'compressed', of, line }
+  private applyFunction(name: 'mix' | 'average' | 'compress', operand: Node, line: number): Node {
+    if (name === 'compress') return { kind: 'compressed', operand, line }
     // A vector that is exchanged twice is sent only once.
-    const node = this.exchanged.get(of) ?? { kind: 'exchanged', how: name, of, line }
-    this.exchanged.set(of, node)
+    const node = this.exchangeByInput.get(operand) ?? {
+      kind: 'exchanged',
+      method: name,
+      operand,
+      line,
+    }
+    this.exchangeByInput.set(operand, node)
     return node
   }
 
@@ -539,20 +572,20 @@ class BlockBuilder implements Block {
         line,
         '“g” is the gradient of a step. At the end of a round, there is its mean, “g_mean”',
       )
-    const node = this.kept.get(slot) ?? { kind: 'kept', slot, line }
-    this.kept.set(slot, node)
+    const node = this.slotNodes.get(slot) ?? { kind: 'kept', slot, line }
+    this.slotNodes.set(slot, node)
     return node
   }
 
-  private gradientAt(at: Node, line: number): Node {
+  private gradientAt(point: Node, line: number): Node {
     if (this.isRound)
       throw new RuleError(line, 'gradients belong to the steps, above “every … steps”')
-    if (this.gradient?.kind === 'gradient' && this.gradient.at !== at)
+    if (this.gradient?.kind === 'gradient' && this.gradient.point !== point)
       throw new RuleError(
         line,
         'a step has one gradient, and this would be a second one, at another point',
       )
-    this.gradient ??= { kind: 'gradient', at, line }
+    this.gradient ??= { kind: 'gradient', point, line }
     return this.gradient
   }
 
@@ -561,7 +594,7 @@ class BlockBuilder implements Block {
     if ('factor' in value) throw new RuleError(line, 'a vector cannot become a number')
     const [first, ...others] = value.terms
     return first?.factor === 1 && others.length === 0
-      ? first.of
+      ? first.operand
       : { kind: 'combination', terms: value.terms, line }
   }
 }

@@ -30,7 +30,9 @@ function compileUncached(text: string): { rule: Rule } | { problems: RuleProblem
   const outcome = analyzeRule(text)
   if ('problems' in outcome) return outcome
   try {
-    return { rule: { numbers: outcome.meaning.numbers, program: scheduleRule(outcome.meaning) } }
+    return {
+      rule: { numbers: outcome.analyzedRule.numbers, program: scheduleRule(outcome.analyzedRule) },
+    }
   } catch (error) {
     if (!(error instanceof RuleError)) throw error
     return { problems: [{ line: error.line, message: error.message }] }

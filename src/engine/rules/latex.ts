@@ -11,7 +11,7 @@ type Replacement = [RegExp, string | ((...groups: string[]) => string)]
 
 const FRACTION: Replacement = [
   /\\[dt]?frac\s*(?:\{([^{}]*)\}|(\w))\s*(?:\{([^{}]*)\}|(\w))/g,
-  (_, above = '', a = '', below = '', b = '') => ` ((${above}${a}) / (${below}${b}))`,
+  (_, top = '', a = '', bottom = '', b = '') => ` ((${top}${a}) / (${bottom}${b}))`,
 ]
 
 /** Superscripts get the brackets ‹ ›, which occur nowhere else. */
@@ -35,7 +35,7 @@ const latexReplacements: readonly Replacement[] = [
   /** Subscripts lose their braces. */
   [/_\{\s*i\s*,?\s*([a-z])\s*\}/g, '_i$1'],
   [/_\{\s*(\w+)\s*\}/g, '_$1'],
-  [/\^\s*\{([^{}]*)\}/g, (_, above) => `^‹${above.replace(/[\s()]/g, '')}›`],
+  [/\^\s*\{([^{}]*)\}/g, (_, top) => `^‹${top.replace(/[\s()]/g, '')}›`],
   [
     /\^\s*(?:\(([^()]*)\)|([A-Za-z]|[+-]?\d+)(?![A-Za-z\d]))/g,
     (_, a = '', b = '') => `^‹${a}${b}›`,

@@ -5,7 +5,7 @@
  *
  *     12:  x ← x − η m,    (4)        becomes        x = x - eta m
  *
- * The lines from "every K steps:" on are the round. Meanwhile, ‹ and › enclose superscripts.
+ * The lines from "every K steps:" on are the round. During the conversion, ‹ and › enclose superscripts.
  */
 
 import { convertLatex } from './latex.ts'

@@ -1,3 +1,9 @@
+/*
+ * Tagged templates for an algorithm's equations in TeX, for lines that its pseudocode cannot
+ * express. Macros such as \learningRate and the names of hyperparameters are defined by the
+ * dashboard's “Update rule” view.
+ */
+
 import type { Equation } from './typeset.ts'
 
 /*

@@ -7,7 +7,7 @@ import {
   setRuleNumber,
 } from '../../library/index.ts'
 import { createRuleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
-import type { SettlingContext } from '../algorithms/types.ts'
+import type { RosterChangeContext } from '../algorithms/types.ts'
 import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
@@ -268,8 +268,10 @@ describe('the operations of a compiled rule', () => {
     step.filter(({ kind }) => kind === 'exchange')
 
   it('need as many vectors as a built-in method', () => {
-    expect(programOf('m = 0.9 m + g\nx = x - eta m\nevery 4 steps: x = mix(x)').vectors).toBe(2)
-    expect(programOf('u = 0.9 u + g\nx = mix(x) - eta (u - c)\nc = mix(c - u) + u').vectors).toBe(4)
+    expect(programOf('m = 0.9 m + g\nx = x - eta m\nevery 4 steps: x = mix(x)').vectorCount).toBe(2)
+    expect(
+      programOf('u = 0.9 u + g\nx = mix(x) - eta (u - c)\nc = mix(c - u) + u').vectorCount,
+    ).toBe(4)
   })
 
   it('send independent vectors in one round, and no vector twice', () => {
@@ -281,7 +283,7 @@ describe('the operations of a compiled rule', () => {
   })
 
   it('can exchange two vectors with each other', () => {
-    const { step, vectors } = programOf('t = a + g, a = b, b = t\nx = x - eta a')
+    const { step, vectorCount: vectors } = programOf('t = a + g, a = b, b = t\nx = x - eta a')
     expect(vectors).toBeLessThanOrEqual(4)
     expect(step.length).toBeLessThanOrEqual(6)
   })
@@ -319,7 +321,7 @@ it.each([
       mix: async () => {},
       average: async () => {},
       makeCommon: async (vectors: object) => void common.push(...Object.keys(vectors)),
-    } as Partial<SettlingContext> as SettlingContext
+    } as Partial<RosterChangeContext> as RosterChangeContext
     await worker.step(context)
     await worker.onRosterChange(context)
     expect(common).toEqual(expected)
@@ -342,7 +344,7 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
     size: 1,
     step: 0,
     gradient: async () => gradient,
-  } as Partial<SettlingContext> as SettlingContext
+  } as Partial<RosterChangeContext> as RosterChangeContext
   let saved = await new Memory(space).save()
   for (const expected of [-1, -2.5]) {
     const memory = new Memory(space, saved)
@@ -423,18 +425,18 @@ function plainly(text: string, steps: number): number[] {
         return earlier
       }
       case 'call': {
-        const inner = evaluate(of.of)
+        const inner = evaluate(of.operand)
         return of.name === 'mix'
           ? W.map((row) => row.reduce((total, w, j) => total + w * inner[j], 0))
           : inner
       }
       case 'sum':
         return of.parts
-          .map((part) => evaluate(part.of).map((value) => part.sign * value))
+          .map((part) => evaluate(part.operand).map((value) => part.sign * value))
           .reduce((p, q) => p.map((value, i) => value + q[i]))
       case 'product':
         return of.parts
-          .map((part) => evaluate(part.of))
+          .map((part) => evaluate(part.operand))
           .reduce((p, q) => p.map((value, i) => value * q[i]))
     }
   }

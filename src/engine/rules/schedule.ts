@@ -25,25 +25,25 @@ import { RuleError } from './syntax.ts'
  * Where a value is: one of the rule's vectors, a message, or the gradient, which must not be
  * changed.
  */
-export type Source = { in: 'vector' | 'message'; at: number } | { in: 'gradient' }
+export type Source = { storage: 'vector' | 'message'; index: number } | { storage: 'gradient' }
 
 export type Operation =
-  | { kind: 'gradient'; at: number }
-  /** v = own v + sum of factor * source. Without `own`, the old value does not count. */
+  | { kind: 'gradient'; index: number }
+  /** v = selfFactor v + sum of factor * source. Without `selfFactor`, the old value does not count. */
   | {
       kind: 'combine'
       into: number
-      own?: Factor
-      terms: readonly { factor: Factor; of: Source }[]
+      selfFactor?: Factor
+      terms: readonly { factor: Factor; operand: Source }[]
     }
-  | { kind: 'compress'; of: number; into: number }
+  | { kind: 'compress'; operand: number; into: number }
   /**
    * Mixes or averages `vectors` in place, and `messages` into new messages. `model` is the vector
    * that is the model, if any.
    */
   | {
       kind: 'exchange'
-      how: 'mix' | 'average'
+      method: 'mix' | 'average'
       vectors: readonly number[]
       model: number | null
       messages: readonly Transfer[]
@@ -51,7 +51,7 @@ export type Operation =
 
 interface Transfer {
   overSenders?: true
-  of: number
+  operand: number
   into: number
 }
 
@@ -60,7 +60,7 @@ export interface Program {
   /** what is kept from step to step, by name; the model is the first */
   slots: readonly string[]
   /** number of vectors, those for temporary values included */
-  vectors: number
+  vectorCount: number
   stepsPerRound: number
   step: readonly Operation[]
   round: readonly Operation[]
@@ -72,8 +72,8 @@ const MAX_VECTORS = 24
 /** Rounds in one step: vectors that are mixed, mixed again, and so on. */
 const MAX_ROUNDS = 4
 
-export function scheduleRule(meaning: AnalyzedRule): Program {
-  const { step, round, stepsPerRound } = meaning
+export function scheduleRule(rule: AnalyzedRule): Program {
+  const { step, round, stepsPerRound } = rule
   const slots = [
     ...new Set([
       MODEL_SLOT,
@@ -91,7 +91,7 @@ export function scheduleRule(meaning: AnalyzedRule): Program {
     stepsPerRound,
     step: operations(step),
     round: operations(round),
-    vectors: vectors.count,
+    vectorCount: vectors.count,
   }
   if (vectors.count > MAX_VECTORS)
     throw new RuleError(
@@ -124,24 +124,24 @@ class Schedule {
   /** The remaining uses of each value. One that must last until the end has one more. */
   private readonly uses = new Map<Node, number>()
   private readonly pendingResults: Map<string, Node>
-  private messages = 0
+  private messageCount = 0
 
   constructor(
     block: Block,
     private readonly slots: readonly string[],
-    private readonly vectors: { count: number },
+    private readonly vectorCounter: { count: number },
     private readonly stepsPerRound: number,
   ) {
     const nodes = sortTopologically(block)
     this.pendingResults = new Map(block.results)
     for (const node of [...nodes.flatMap(listInputs), ...block.results.values()])
       this.uses.set(node, (this.uses.get(node) ?? 0) + 1)
-    slots.forEach((slot, at) => {
-      const kept = nodes.find((node) => node.kind === 'kept' && node.slot === slot)
-      if (kept) this.sources.set(kept, { in: 'vector', at })
+    slots.forEach((slot, index) => {
+      const slotNode = nodes.find((node) => node.kind === 'kept' && node.slot === slot)
+      if (slotNode) this.sources.set(slotNode, { storage: 'vector', index })
       const isUnchanged = !block.results.has(slot)
-      if (kept && isUnchanged) this.uses.set(kept, (this.uses.get(kept) ?? 0) + 1)
-      if (kept || isUnchanged) this.liveVectors.add(at)
+      if (slotNode && isUnchanged) this.uses.set(slotNode, (this.uses.get(slotNode) ?? 0) + 1)
+      if (slotNode || isUnchanged) this.liveVectors.add(index)
     })
     // A node's level is the number of exchanges that must come before it is known.
     const levels = new Map<Node, number>()
@@ -167,14 +167,16 @@ class Schedule {
 
   private compute(node: Node): void {
     if (node.kind === 'gradient') {
-      this.withVector(node.at, (at) => this.operations.push({ kind: 'gradient', at }))
-      this.sources.set(node, { in: 'gradient' })
-      this.release(node.at)
+      this.withVector(node.point, (index) => this.operations.push({ kind: 'gradient', index }))
+      this.sources.set(node, { storage: 'gradient' })
+      this.release(node.point)
     } else if (node.kind === 'compressed') {
-      const into = this.messages++
-      this.withVector(node.of, (of) => this.operations.push({ kind: 'compress', of, into }))
-      this.sources.set(node, { in: 'message', at: into })
-      this.release(node.of)
+      const into = this.messageCount++
+      this.withVector(node.operand, (operand) =>
+        this.operations.push({ kind: 'compress', operand, into }),
+      )
+      this.sources.set(node, { storage: 'message', index: into })
+      this.release(node.operand)
     } else if (node.kind === 'combination') this.combine(node, node.terms)
     this.moveResultsHome()
   }
@@ -183,38 +185,44 @@ class Schedule {
    * Calls `use` with a vector that holds the value. A message or the gradient is first copied to a
    * temporary vector.
    */
-  private withVector(node: Node, use: (at: number) => void): void {
+  private withVector(node: Node, use: (index: number) => void): void {
     const source = this.getSource(node)
-    if (source.in === 'vector') return use(source.at)
-    const at = this.copyToVector(node, undefined)
-    use(at)
-    this.liveVectors.delete(at)
+    if (source.storage === 'vector') return use(source.index)
+    const index = this.copyToVector(node, undefined)
+    use(index)
+    this.liveVectors.delete(index)
   }
 
   private combine(node: Node, terms: readonly Term[]): void {
     const home = this.findHome(node)
-    /** An input that is not needed afterwards can be overwritten by the sum. */
-    const inPlace = terms.filter(
-      ({ of }) => this.uses.get(of) === 1 && this.getSource(of).in === 'vector',
+    /**
+     * An input that is not needed afterwards can be overwritten by the sum. The sum goes to its
+     * home if it can, then to an overwritable temporary vector, and otherwise to a new one.
+     */
+    const overwritableTerms = terms.filter(
+      ({ operand }) => this.uses.get(operand) === 1 && this.getSource(operand).storage === 'vector',
     )
-    const getVectorIndex = ({ of }: Term) => (this.getSource(of) as { at: number }).at
-    const isFree = home !== undefined && !this.liveVectors.has(home)
+    const getVectorIndex = ({ operand }: Term) =>
+      (this.getSource(operand) as { index: number }).index
+    const isHomeFree = home !== undefined && !this.liveVectors.has(home)
     const overwrittenTerm =
-      inPlace.find((term) => getVectorIndex(term) === home) ??
-      (isFree ? undefined : inPlace.find((term) => getVectorIndex(term) >= this.slots.length))
+      overwritableTerms.find((term) => getVectorIndex(term) === home) ??
+      (isHomeFree
+        ? undefined
+        : overwritableTerms.find((term) => getVectorIndex(term) >= this.slots.length))
     let into: number
     if (overwrittenTerm) into = getVectorIndex(overwrittenTerm)
-    else into = isFree ? home : this.allocateTemporary()
+    else into = isHomeFree ? home : this.allocateTemporary()
     const addedTerms = terms
       .filter((term) => term !== overwrittenTerm)
-      .map(({ factor, of }) => ({ factor, of: this.getSource(of) }))
+      .map(({ factor, operand }) => ({ factor, operand: this.getSource(operand) }))
     this.operations.push({
       kind: 'combine',
       into,
-      ...(overwrittenTerm && { own: overwrittenTerm.factor }),
+      ...(overwrittenTerm && { selfFactor: overwrittenTerm.factor }),
       terms: addedTerms,
     })
-    for (const { of } of terms) this.release(of)
+    for (const { operand } of terms) this.release(operand)
     this.place(node, into)
   }
 
@@ -225,27 +233,27 @@ class Schedule {
     const messages: Transfer[] = []
     let model: number | null = null
     for (const node of nodes) {
-      const source = this.getSource(node.of)
-      if (source.in === 'message') {
-        const into = this.messages++
-        messages.push({ of: source.at, into, overSenders: node.overSenders })
-        this.release(node.of)
-        this.sources.set(node, { in: 'message', at: into })
+      const source = this.getSource(node.operand)
+      if (source.storage === 'message') {
+        const into = this.messageCount++
+        messages.push({ operand: source.index, into, overSenders: node.overSenders })
+        this.release(node.operand)
+        this.sources.set(node, { storage: 'message', index: into })
         continue
       }
-      const isLastUse = this.uses.get(node.of) === 1 && source.in === 'vector'
-      const at = isLastUse ? source.at : this.copyToVector(node.of, this.findHome(node))
-      this.release(node.of)
-      this.place(node, at)
-      vectors.push(at)
-      if (model === null && isModel(node.of, this.stepsPerRound)) model = at
+      const isLastUse = this.uses.get(node.operand) === 1 && source.storage === 'vector'
+      const index = isLastUse ? source.index : this.copyToVector(node.operand, this.findHome(node))
+      this.release(node.operand)
+      this.place(node, index)
+      vectors.push(index)
+      if (model === null && isModel(node.operand, this.stepsPerRound)) model = index
     }
     if (vectors.length > (model === null ? MAX_VECTORS_PER_ROUND - 1 : MAX_VECTORS_PER_ROUND))
       throw new RuleError(
         nodes[0].line,
         `at most ${MAX_VECTORS_PER_ROUND} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
       )
-    this.operations.push({ kind: 'exchange', how: nodes[0].how, vectors, model, messages })
+    this.operations.push({ kind: 'exchange', method: nodes[0].method, vectors, model, messages })
     this.moveResultsHome()
   }
 
@@ -256,7 +264,7 @@ class Schedule {
     this.operations.push({
       kind: 'combine',
       into,
-      terms: [{ factor: 1, of: this.getSource(node) }],
+      terms: [{ factor: 1, operand: this.getSource(node) }],
     })
     return into
   }
@@ -267,7 +275,7 @@ class Schedule {
       const source = this.sources.get(node)
       if (!source) continue
       const home = this.slots.indexOf(slot)
-      if (source.in === 'vector' && source.at === home) this.pendingResults.delete(slot)
+      if (source.storage === 'vector' && source.index === home) this.pendingResults.delete(slot)
       else if (!this.liveVectors.has(home)) {
         this.copyToVector(node, home)
         this.pendingResults.delete(slot)
@@ -284,9 +292,9 @@ class Schedule {
    */
   private breakCycles(): void {
     for (const [, node] of this.pendingResults) {
-      const { at } = this.getSource(node) as { at: number }
-      this.sources.set(node, { in: 'vector', at: this.copyToVector(node, undefined) })
-      this.liveVectors.delete(at)
+      const { index } = this.getSource(node) as { index: number }
+      this.sources.set(node, { storage: 'vector', index: this.copyToVector(node, undefined) })
+      this.liveVectors.delete(index)
       this.moveResultsHome()
     }
   }
@@ -301,28 +309,28 @@ class Schedule {
     const remainingUses = (this.uses.get(node) ?? 0) - 1
     this.uses.set(node, remainingUses)
     const source = this.getSource(node)
-    if (remainingUses === 0 && source.in === 'vector') this.liveVectors.delete(source.at)
+    if (remainingUses === 0 && source.storage === 'vector') this.liveVectors.delete(source.index)
   }
 
-  private place(node: Node, at: number): void {
-    this.liveVectors.add(at)
-    this.sources.set(node, { in: 'vector', at })
+  private place(node: Node, index: number): void {
+    this.liveVectors.add(index)
+    this.sources.set(node, { storage: 'vector', index })
   }
 
   /** Returns the slot of this value, or of a later value with the same name. */
   private findHome(node: Node): number | undefined {
     const [slot = node.name] =
       [...this.pendingResults].find(
-        ([, result]) => result === node || (result.kind === 'exchanged' && result.of === node),
+        ([, result]) => result === node || (result.kind === 'exchanged' && result.operand === node),
       ) ?? []
     const home = slot === undefined ? -1 : this.slots.indexOf(slot)
     return home < 0 ? undefined : home
   }
 
   private allocateTemporary(): number {
-    for (let at = this.slots.length; at < this.vectors.count; at++)
-      if (!this.liveVectors.has(at)) return at
-    return this.vectors.count++
+    for (let index = this.slots.length; index < this.vectorCounter.count; index++)
+      if (!this.liveVectors.has(index)) return index
+    return this.vectorCounter.count++
   }
 }
 
@@ -334,20 +342,21 @@ function isModel(node: Node, stepsPerRound: number): boolean {
   const sampleScalars = { eta: 0.1, etaBefore: 0.1, etaMean: 0.1, size: 4 }
   const sharesByNode = new Map<Node, number>()
   // The shares are memoized, because the number of paths back to the model can grow exponentially.
-  const getModelShare = (of: Node): number => {
-    const value = sharesByNode.get(of) ?? computeModelShare(of)
-    sharesByNode.set(of, value)
+  const getModelShare = (vector: Node): number => {
+    const value = sharesByNode.get(vector) ?? computeModelShare(vector)
+    sharesByNode.set(vector, value)
     return value
   }
-  const computeModelShare = (of: Node): number => {
-    if (of.kind === 'kept' && of.slot === `${MODEL_SLOT} sum`) return stepsPerRound
-    if (of.kind === 'kept') return beginsAsModel(of.slot) ? 1 : 0
-    if (of.kind === 'combination')
-      return of.terms.reduce(
-        (sum, term) => sum + evaluateFactor(term.factor, sampleScalars) * getModelShare(term.of),
+  const computeModelShare = (vector: Node): number => {
+    if (vector.kind === 'kept' && vector.slot === `${MODEL_SLOT} sum`) return stepsPerRound
+    if (vector.kind === 'kept') return beginsAsModel(vector.slot) ? 1 : 0
+    if (vector.kind === 'combination')
+      return vector.terms.reduce(
+        (sum, term) =>
+          sum + evaluateFactor(term.factor, sampleScalars) * getModelShare(term.operand),
         0,
       )
-    return of.kind === 'gradient' ? 0 : getModelShare(of.of)
+    return vector.kind === 'gradient' ? 0 : getModelShare(vector.operand)
   }
   return Math.abs(getModelShare(node) - 1) < 1e-6
 }

@@ -43,14 +43,14 @@ const momentNames = ['before', 'start', 'mean'] as const
 export type MomentName = (typeof momentNames)[number]
 
 export type Expression =
-  /** `isUnclear` marks a number such as 1.000, which can also mean a thousand. */
-  | { kind: 'number'; value: number; isUnclear?: true }
+  /** `isAmbiguous` marks a number such as 1.000, which can also mean a thousand. */
+  | { kind: 'number'; value: number; isAmbiguous?: true }
   | { kind: 'name'; name: string; moment?: MomentName }
-  | { kind: 'call'; name: FunctionName; of: Expression; overSenders?: true }
+  | { kind: 'call'; name: FunctionName; operand: Expression; overSenders?: true }
   /** each part with its sign */
-  | { kind: 'sum'; parts: { sign: 1 | -1; of: Expression }[] }
+  | { kind: 'sum'; parts: { sign: 1 | -1; operand: Expression }[] }
   /** factors, and what the product is divided by */
-  | { kind: 'product'; parts: { isDivisor: boolean; of: Expression }[] }
+  | { kind: 'product'; parts: { isDivisor: boolean; operand: Expression }[] }
 
 /** `name = value` */
 export interface Assignment {
@@ -63,7 +63,7 @@ export interface ParsedRule {
   /** at each gradient step */
   steps: Assignment[]
   /** The lines that run after every K steps; null if there are none. */
-  round: { line: number; every: Expression; lines: Assignment[] } | null
+  round: { line: number; interval: Expression; lines: Assignment[] } | null
 }
 
 export const MAX_LINES = 40
@@ -100,8 +100,8 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
     if (!hasText(content)) return
     const indentation = content.search(/\S/)
     try {
-      const [, every, rest = ''] = ROUND_HEADER.exec(content) ?? []
-      if (every !== undefined) {
+      const [, interval, rest = ''] = ROUND_HEADER.exec(content) ?? []
+      if (interval !== undefined) {
         if (rule.round)
           throw new RuleError(
             line,
@@ -110,7 +110,7 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
         indentationOfRound = indentation
         rule.round = {
           line,
-          every: new ExpressionParser(every, line).parseAll(),
+          interval: new ExpressionParser(interval, line).parseAll(),
           lines: parseAssignments(rest, line),
         }
       } else if (/^\s*every\b/i.test(content))
@@ -190,7 +190,7 @@ export const isFinite32 = (value: number): boolean => Number.isFinite(Math.froun
 /** A recursive-descent parser of one expression. */
 class ExpressionParser {
   private readonly tokens: { kind: 'number' | 'name' | 'sign'; text: string }[] = []
-  private at = 0
+  private position = 0
   private depth = 0
 
   constructor(
@@ -207,47 +207,50 @@ class ExpressionParser {
   parseAll(): Expression {
     if (this.tokens.length === 0) this.fail(`something is missing beside “=”`)
     const expression = this.parseSum()
-    if (this.at < this.tokens.length) this.fail(this.describeUnexpected())
+    if (this.position < this.tokens.length) this.fail(this.describeUnexpected())
     return expression
   }
 
-  private get next() {
-    return this.tokens[this.at]
+  private get nextToken() {
+    return this.tokens[this.position]
   }
 
   private accept(sign: string): boolean {
-    if (this.next?.kind !== 'sign' || this.next.text !== sign) return false
-    this.at++
+    if (this.nextToken?.kind !== 'sign' || this.nextToken.text !== sign) return false
+    this.position++
     return true
   }
 
   private parseSum(): Expression {
     if (++this.depth > MAX_DEPTH) this.fail('too many brackets')
-    const parts: { sign: 1 | -1; of: Expression }[] = []
+    const parts: { sign: 1 | -1; operand: Expression }[] = []
     let sign: 1 | -1 = this.accept('-') ? -1 : 1
     do {
-      parts.push({ sign, of: this.parseProduct() })
-      sign = this.next?.text === '-' ? -1 : 1
+      parts.push({ sign, operand: this.parseProduct() })
+      sign = this.nextToken?.text === '-' ? -1 : 1
     } while (this.accept('+') || this.accept('-'))
     this.depth--
-    return parts.length === 1 && parts[0].sign === 1 ? parts[0].of : { kind: 'sum', parts }
+    return parts.length === 1 && parts[0].sign === 1 ? parts[0].operand : { kind: 'sum', parts }
   }
 
   /** Adjacent factors are multiplied, as on paper. */
   private parseProduct(): Expression {
-    const parts = [{ isDivisor: false, of: this.parseFactor() }]
-    while (this.next) {
+    const parts = [{ isDivisor: false, operand: this.parseFactor() }]
+    while (this.nextToken) {
       const hasStar = this.accept('*')
       const isDivisor = !hasStar && this.accept('/')
-      const startsFactor = this.next && (this.next.kind !== 'sign' || this.next.text === '(')
+      const startsFactor =
+        this.nextToken && (this.nextToken.kind !== 'sign' || this.nextToken.text === '(')
       if (!hasStar && !isDivisor && !startsFactor) break
       if (!hasStar && !isDivisor) this.refuseStrayNumber()
-      const isFraction = parts.length === 2 && parts.every(({ of }) => of.kind === 'number')
+      // a / b c is ambiguous and refused, except after a fraction of numbers, as in 1/3 x.
+      const isFraction =
+        parts.length === 2 && parts.every(({ operand }) => operand.kind === 'number')
       if (!hasStar && !isDivisor && parts.at(-1)?.isDivisor && !isFraction)
         this.fail('after “/”, put brackets around all that you divide by, as in a / (K eta)')
-      parts.push({ isDivisor, of: this.parseFactor() })
+      parts.push({ isDivisor, operand: this.parseFactor() })
     }
-    return parts.length === 1 ? parts[0].of : { kind: 'product', parts }
+    return parts.length === 1 ? parts[0].operand : { kind: 'product', parts }
   }
 
   /**
@@ -255,10 +258,10 @@ class ExpressionParser {
    * equation.
    */
   private refuseStrayNumber(): void {
-    const [before, next, ...others] = this.tokens.slice(this.at - 1, this.at + 4)
-    if (before.kind === 'number' && next.kind === 'number' && !/^\d+\.\d|e/i.test(next.text))
+    const [previous, next, ...others] = this.tokens.slice(this.position - 1, this.position + 4)
+    if (previous.kind === 'number' && next.kind === 'number' && !/^\d+\.\d|e/i.test(next.text))
       this.fail(
-        `“${before.text} ${next.text}” can be one number or two: write it without a space, or a * between them`,
+        `“${previous.text} ${next.text}” can be one number or two: write it without a space, or a * between them`,
       )
     const rest = [next, ...others].map(({ text }) => text).join('')
     if (/^\(\d[\d., ]*\)$/.test(rest))
@@ -268,28 +271,29 @@ class ExpressionParser {
   }
 
   private parseFactor(): Expression {
-    const token = this.next
+    const token = this.nextToken
     if (!token) this.fail(`something is missing at the end of ${quoteExcerpt(this.text)}`)
     if (this.accept('(')) {
       const inner = this.parseSum()
       if (!this.accept(')'))
         this.fail(
-          this.next
+          this.nextToken
             ? this.describeUnexpected()
             : `a bracket is not closed in ${quoteExcerpt(this.text)}`,
         )
       return inner
     }
     if (token.kind === 'sign') this.fail(this.describeUnexpected())
-    this.at++
+    this.position++
     if (token.kind === 'number') return this.parseNumber(token.text)
-    // Without brackets it is a name like any other, as in rules of earlier releases.
-    if (token.text === 'senderAverage' && this.next?.text === '(')
-      return { kind: 'call', name: 'average', of: this.parseFactor(), overSenders: true }
+    // Without brackets, `senderAverage` is an ordinary name, which rules of earlier releases may
+    // use.
+    if (token.text === 'senderAverage' && this.nextToken?.text === '(')
+      return { kind: 'call', name: 'average', operand: this.parseFactor(), overSenders: true }
     const name = functionNames.find((candidate) => candidate === token.text)
     if (!name) return parseName(token.text)
-    if (this.next?.text !== '(') this.fail(`“${name}” needs brackets: ${name}(x)`)
-    return { kind: 'call', name, of: this.parseFactor() }
+    if (this.nextToken?.text !== '(') this.fail(`“${name}” needs brackets: ${name}(x)`)
+    return { kind: 'call', name, operand: this.parseFactor() }
   }
 
   private parseNumber(typed: string): Expression {
@@ -297,11 +301,11 @@ class ExpressionParser {
     if (value === null) this.fail(`got “${typed}”; ${note ?? 'expected a number such as 0.9'}`)
     if (!isFinite32(value))
       this.fail(`got “${typed}”, which is too large; allowed: numbers up to 3e38`)
-    return { kind: 'number', value, ...(note && { isUnclear: true }) }
+    return { kind: 'number', value, ...(note && { isAmbiguous: true }) }
   }
 
   private describeUnexpected(): string {
-    const { text } = this.next
+    const { text } = this.nextToken
     const generalAdvice = /[\p{L}\p{M}]/u.test(text)
       ? 'Names have only Latin and Greek letters'
       : 'Known are + - * / and brackets'
@@ -318,13 +322,13 @@ class ExpressionParser {
  * about one worker.
  */
 function parseName(text: string): Expression {
-  const [, whole, ending] = /^(\w+?)(?:_(before|start|mean))?('*)$/.exec(text) ?? [
+  const [, stem, suffix] = /^(\w+?)(?:_(before|start|mean))?('*)$/.exec(text) ?? [
     null,
     text,
     undefined,
   ]
   const primes = /'*$/.exec(text)?.[0] ?? ''
-  const name = whole.replace(/_i$/, '') + primes
-  const moment = momentNames.find((candidate) => candidate === ending)
+  const name = stem.replace(/_i$/, '') + primes
+  const moment = momentNames.find((candidate) => candidate === suffix)
   return { kind: 'name', name, ...(moment && { moment }) }
 }

@@ -86,21 +86,28 @@ export function removeTimeIndices(lines: readonly string[]): string[] {
         const untimedValues = values.map((value) =>
           value.replace(
             TIMED_NAME,
-            (whole, name: string, sign?: string, count?: string, part?: string, index = '') => {
-              const step = parseTimeOffset(sign, count, part)
+            (
+              whole,
+              name: string,
+              sign?: string,
+              numerator?: string,
+              part?: string,
+              subscript = '',
+            ) => {
+              const step = parseTimeOffset(sign, numerator, part)
               // If a name is assigned without a time index, the time of its value is unknown.
-              const untimed = assignedNames.has(stripWorkerIndex(name)) ? Number.NaN : step
-              const stepsBehind = (currentTimes.get(stripWorkerIndex(name)) ?? untimed) - step
-              if (stepsBehind === 0) return name + index
-              return stepsBehind === 1 ? `${name}${index}_before` : whole
+              const fallbackTime = assignedNames.has(stripWorkerIndex(name)) ? Number.NaN : step
+              const stepsBehind = (currentTimes.get(stripWorkerIndex(name)) ?? fallbackTime) - step
+              if (stepsBehind === 0) return name + subscript
+              return stepsBehind === 1 ? `${name}${subscript}_before` : whole
             },
           ),
         )
         const untimedTarget = target.replace(
           TIMED_NAME,
-          (_, name: string, sign?: string, count?: string, part?: string, index = '') => {
-            currentTimes.set(stripWorkerIndex(name), parseTimeOffset(sign, count, part))
-            return name + index
+          (_, name: string, sign?: string, numerator?: string, part?: string, subscript = '') => {
+            currentTimes.set(stripWorkerIndex(name), parseTimeOffset(sign, numerator, part))
+            return name + subscript
           },
         )
         return [untimedTarget, ...untimedValues].join('=')

@@ -21,8 +21,8 @@ export interface Equations {
   /** where the gradient is taken */
   point: string
   /**
-   * how many lines of the step change that point before the gradient is taken there; without it
-   * none
+   * The number of lines of the step that run before the gradient is taken, if they change its
+   * point.
    */
   linesBefore?: number
   /** at each gradient step */
@@ -71,12 +71,12 @@ export function typeset(
     ({ name, value }) => name === 'g' && value.kind === 'call' && value.name === 'grad',
   )
   const point: Expression =
-    gradient?.value.kind === 'call' ? gradient.value.of : { kind: 'name', name: 'x' }
-  const before = gradient ? steps.slice(0, steps.indexOf(gradient)) : []
+    gradient?.value.kind === 'call' ? gradient.value.operand : { kind: 'name', name: 'x' }
+  const linesBeforeGradient = gradient ? steps.slice(0, steps.indexOf(gradient)) : []
   return {
     point: typesetter.typesetExpression(point, 'i'),
-    ...(mentions(point, new Set(before.map(({ name }) => name)), () => null) && {
-      linesBefore: before.length,
+    ...(mentions(point, new Set(linesBeforeGradient.map(({ name }) => name)), () => null) && {
+      linesBefore: linesBeforeGradient.length,
     }),
     step: steps
       .filter((assignment) => assignment !== gradient)
@@ -89,7 +89,7 @@ export function typeset(
 class Typesetter {
   readonly vectors: ReadonlySet<string>
   /** vectors that follow only from what all workers have in common */
-  private readonly common: ReadonlySet<string>
+  private readonly commonVectors: ReadonlySet<string>
 
   constructor(
     { steps, round }: ParsedRule,
@@ -109,7 +109,7 @@ class Typesetter {
       }
     }
     this.vectors = vectors
-    this.common = new Set([...vectors].filter((name) => !perWorkerNames.has(name)))
+    this.commonVectors = new Set([...vectors].filter((name) => !perWorkerNames.has(name)))
   }
 
   line({ name, value }: Assignment): TypesetLine {
@@ -128,14 +128,14 @@ class Typesetter {
       case 'name':
         return this.name(expression.name, expression.moment, index)
       case 'call': {
-        const { name, of } = expression
-        if (name === 'compress') return `C(${this.typesetExpression(of, index)})`
+        const { name, operand } = expression
+        if (name === 'compress') return `C(${this.typesetExpression(operand, index)})`
         if (name === 'grad')
-          return String.raw`\nabla F_${index}(${this.typesetExpression(of, index)})`
+          return String.raw`\nabla F_${index}(${this.typesetExpression(operand, index)})`
         const inner =
-          of.kind === 'sum'
-            ? `(${this.typesetExpression(of, 'j')})`
-            : this.typesetExpression(of, 'j')
+          operand.kind === 'sum'
+            ? `(${this.typesetExpression(operand, 'j')})`
+            : this.typesetExpression(operand, 'j')
         if (name === 'mix') return String.raw`\textstyle\sum_j W_{${index}j}\, ${inner}`
         if (expression.overSenders)
           return String.raw`\tfrac{1}{\text{senders}} \textstyle\sum_j ${inner}`
@@ -145,25 +145,25 @@ class Typesetter {
       }
       case 'sum':
         return expression.parts
-          .map(({ sign, of }, i) => {
+          .map(({ sign, operand }, i) => {
             const term =
-              of.kind === 'sum'
-                ? `(${this.typesetExpression(of, index)})`
-                : this.typesetExpression(of, index)
+              operand.kind === 'sum'
+                ? `(${this.typesetExpression(operand, index)})`
+                : this.typesetExpression(operand, index)
             if (i === 0) return sign < 0 ? `-${term}` : term
             return `${sign < 0 ? ' - ' : ' + '}${term}`
           })
           .join('')
       case 'product':
-        return expression.parts.reduce((tex, { of, isDivisor }, i) => {
+        return expression.parts.reduce((tex, { operand, isDivisor }, i) => {
           // A sum over workers reaches to the end of its line, unless brackets end it.
           const needsBrackets =
-            of.kind === 'sum' ||
-            (of.kind === 'product' && isDivisor) ||
-            (hasExchange(of) && of.kind === 'call' && i < expression.parts.length - 1)
+            operand.kind === 'sum' ||
+            (operand.kind === 'product' && isDivisor) ||
+            (hasExchange(operand) && operand.kind === 'call' && i < expression.parts.length - 1)
           const typesetText = needsBrackets
-            ? `(${this.typesetExpression(of, index)})`
-            : this.typesetExpression(of, index)
+            ? `(${this.typesetExpression(operand, index)})`
+            : this.typesetExpression(operand, index)
           if (i === 0) return typesetText
           return isDivisor ? `${tex} / ${typesetText}` : String.raw`${tex}\, ${typesetText}`
         }, '')
@@ -177,7 +177,7 @@ class Typesetter {
     if (name === 'N') return String.raw`\workers`
     if (!this.vectors.has(name)) return this.style.typesetNumber(name)
     const [, plain, primes] = /^(.*?)('*)$/.exec(name) as unknown as [string, string, string]
-    const subscript = this.common.has(name) ? '' : `_${index}`
+    const subscript = this.commonVectors.has(name) ? '' : `_${index}`
     if (moment === 'mean') return String.raw`\bar{${typesetName(plain)}${primes}}${subscript}`
     return `${typesetName(plain)}${primes}${subscript}${moment ? String.raw`^{\text{${moment}}}` : ''}`
   }
@@ -185,22 +185,24 @@ class Typesetter {
 
 const hasExchange = (expression: Expression): boolean => {
   if (expression.kind === 'call')
-    return expression.name === 'mix' || expression.name === 'average' || hasExchange(expression.of)
-  return 'parts' in expression && expression.parts.some(({ of }) => hasExchange(of))
+    return (
+      expression.name === 'mix' || expression.name === 'average' || hasExchange(expression.operand)
+    )
+  return 'parts' in expression && expression.parts.some(({ operand }) => hasExchange(operand))
 }
 
 /**
- * Whether an expression contains one of these names. `decide` can answer for a whole call, or
+ * Whether an expression contains one of these names. `judgeCall` can answer for a whole call, or
  * return null to look inside it.
  */
 function mentions(
   expression: Expression,
   names: ReadonlySet<string>,
-  decide: (call: string) => boolean | null,
+  judgeCall: (call: string) => boolean | null,
 ): boolean {
   if (expression.kind === 'name') return names.has(expression.name)
   if (expression.kind === 'number') return false
   if (expression.kind === 'call')
-    return decide(expression.name) ?? mentions(expression.of, names, decide)
-  return expression.parts.some(({ of }) => mentions(of, names, decide))
+    return judgeCall(expression.name) ?? mentions(expression.operand, names, judgeCall)
+  return expression.parts.some(({ operand }) => mentions(operand, names, judgeCall))
 }

@@ -37,14 +37,15 @@ function extractLatexSource(line: string): string {
   const text = line.replace(/\p{Cf}/gu, '').trim()
   const maxLength = Math.min(text.search(/\s|$/), Math.floor(text.length / 2))
   for (let length = maxLength; length > 2; length--) {
-    const [rendered, between] = [text.slice(0, length), text.slice(length, -length)]
-    // In x=mix(x), x=x-g, x=mix(x) there are commas between them.
+    const [rendered, latexSource] = [text.slice(0, length), text.slice(length, -length)]
+    // The patterns exclude commas around the middle part, since x=mix(x), x=x-g, x=mix(x) is three
+    // assignments and no copy.
     if (
       text.endsWith(rendered) &&
       /^[^,;]*=[^,;]*$/.test(rendered) &&
-      /^[^\s,;].*=.*[^\s,;]$/.test(between)
+      /^[^\s,;].*=.*[^\s,;]$/.test(latexSource)
     )
-      return between
+      return latexSource
   }
   return line
 }

@@ -117,7 +117,9 @@ describe('with a slow driver, the selection', () => {
   it('shows progress that never falls, so that the room keeps the tab', () => {
     vi.useFakeTimers()
     const fractions: number[] = []
-    const { tell, end } = createCreepingProgress((_, fraction) => fractions.push(fraction))
+    const { report: tell, stop: end } = createCreepingProgress((_, fraction) =>
+      fractions.push(fraction),
+    )
     tell('autotuning', 0)
     vi.advanceTimersByTime(120_000)
     tell('autotuning', 0.2)

@@ -15,8 +15,8 @@ import {
 /** A variant must be this much faster to win, so that noise does not decide. */
 const MARGIN = 1.03
 /**
- * Unless it is this much slower, both are timed again, because a GPU's clock rises under load and
- * favors the later one.
+ * A variant that is this much slower than the best loses at once. Otherwise both are timed again,
+ * because a GPU's clock rises under load and favors the later one.
  */
 const CLEAR_LOSS_FACTOR = 1.5
 
@@ -33,14 +33,14 @@ export interface KernelTrials {
   onProgress?(fraction: number): void
 }
 
-export interface Winner {
+export interface TimedKernels {
   kernels: KernelVariants
   stepMs: number
 }
 
 /** Resolves with null if no kernels pass the self-test. */
-export async function autotune(trials: KernelTrials): Promise<Winner | null> {
-  let best: Winner | null = null
+export async function autotune(trials: KernelTrials): Promise<TimedKernels | null> {
+  let best: TimedKernels | null = null
   for (const kernels of [largeVariants, smallVariants, 'plain'] as const)
     best ??= await runTrial(kernels, trials)
   for (const [familyIndex, family] of kernelFamilies.entries()) {
@@ -61,11 +61,12 @@ export async function autotune(trials: KernelTrials): Promise<Winner | null> {
 const MAX_NUDGED_STEP_MS = 100
 
 /**
- * Whether a step whose result is awaited ends sooner if the browser is nudged meanwhile. Both ways
- * are timed twice, in turns.
+ * Whether a step whose result is awaited ends sooner with nudging: polling the GPU while waiting,
+ * since some browsers otherwise report finished work late. The step is timed twice with and twice
+ * without it, in turns.
  */
 export async function isFasterWithNudging(
-  { stepMs }: Winner,
+  { stepMs }: TimedKernels,
   timeAwaitedStep: (isNudging: boolean) => Promise<number>,
 ): Promise<boolean> {
   if (stepMs > MAX_NUDGED_STEP_MS) return false
@@ -78,19 +79,26 @@ export async function isFasterWithNudging(
   return MARGIN * nudgedMs < plainMs
 }
 
-async function runTrial(kernels: KernelVariants, trials: KernelTrials): Promise<Winner | null> {
+async function runTrial(
+  kernels: KernelVariants,
+  trials: KernelTrials,
+): Promise<TimedKernels | null> {
   const stepMs = (await trials.passesSelfTest(kernels))
     ? await trials.measureStepMs(kernels)
     : Number.POSITIVE_INFINITY
   return Number.isFinite(stepMs) ? { kernels, stepMs } : null
 }
 
-async function pickFaster(best: Winner, challenger: Winner, trials: KernelTrials): Promise<Winner> {
+async function pickFaster(
+  best: TimedKernels,
+  challenger: TimedKernels,
+  trials: KernelTrials,
+): Promise<TimedKernels> {
   if (challenger.stepMs > CLEAR_LOSS_FACTOR * best.stepMs) return best
-  const timeAgain = async ({ kernels, stepMs }: Winner) => ({
+  const timeAgain = async ({ kernels, stepMs }: TimedKernels) => ({
     kernels,
     stepMs: Math.min(stepMs, await trials.measureStepMs(kernels)),
   })
-  const [first, second] = [await timeAgain(best), await timeAgain(challenger)]
-  return MARGIN * second.stepMs < first.stepMs ? second : first
+  const [retimedBest, retimedChallenger] = [await timeAgain(best), await timeAgain(challenger)]
+  return MARGIN * retimedChallenger.stepMs < retimedBest.stepMs ? retimedChallenger : retimedBest
 }

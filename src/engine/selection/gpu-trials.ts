@@ -14,14 +14,14 @@ export class GpuCache {
   current: Gpu | null = null
   private key = ''
 
-  /** @throws LabError `createBackend` if there is no device, or it cannot compute with vectors */
-  async open(choice: BackendChoice, patienceMs?: number): Promise<Gpu> {
-    const key = `${choice.name} ${patienceMs}`
+  /** @throws LabError `backend` if there is no device, or it cannot compute with vectors */
+  async open(choice: BackendChoice, compileTimeoutMs?: number): Promise<Gpu> {
+    const key = `${choice.name} ${compileTimeoutMs}`
     if (this.key !== key || !this.current?.commands.usable) this.close()
     this.key = key
     this.current ??= await (await import('../backends/wgsl/backend.ts')).Gpu.open(
       choice,
-      patienceMs,
+      compileTimeoutMs,
     )
     await this.current.verifyVectors()
     return this.current
@@ -38,7 +38,10 @@ export const describeGpuProblem = (error: unknown): string =>
     .replace(/^backend: /, '')
     .slice(0, 400)
 
-/** All methods throw what `open` throws, because other kernels would not help then. */
+/**
+ * Runs trials of kernel variants. If the kernels fail, that is recorded in `problems`. If no device
+ * can be opened, the methods throw, because other kernels would not help.
+ */
 export class GpuTrials {
   /** why kernels have failed, in order */
   readonly problems: string[] = []

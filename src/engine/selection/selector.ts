@@ -30,7 +30,8 @@ import { measureCpuStepMs, type Workload } from './workload.ts'
 /** `auto` gives up on a compiler that finishes no shader for this long. */
 const AUTO_COMPILE_TIMEOUT_MS = 20_000
 /** If a step and the whole run take the CPU no longer than this, compiling for a GPU cannot pay. */
-const [QUICK_STEP_MS, QUICK_RUN_MS] = [10, 30_000]
+const QUICK_STEP_MS = 10
+const QUICK_RUN_MS = 30_000
 /** No variant makes up for a GPU that is this many times slower than the CPU. */
 const HOPELESS_SLOWDOWN = 3
 /** Once kernels work, no further variant is begun after this time. */
@@ -41,10 +42,11 @@ export interface SelectorOptions {
   name?: string
   chooseBackend?: typeof chooseBackend
   /**
-   * whether somebody has asked this device for simd, which then holds even if a run prefers int16
+   * Whether the user has chosen the backend `simd` for this device. It is then kept even if a run
+   * prefers `int16`.
    */
   keepsSimd?: boolean
-  /** Without one, results last as long as the selector. */
+  /** Stores the results of autotuning. Without a store, they last as long as the selector. */
   tunings?: TuningStore
   /** how long `auto` waits for a compiler that makes no progress */
   compileTimeoutMs?: number
@@ -54,8 +56,9 @@ export interface SelectOptions {
   /** number of threads that would compute instead of the GPU; default 1 */
   cores?: number
   /**
-   * Times a step of one worker while so many threads compute. Hyper-threads and efficiency cores
-   * make that longer than on a single thread. Without a result, they count as whole cores.
+   * Times a step of one worker while all `cores` threads compute. Hyper-threads and efficiency
+   * cores make that slower than on a single thread. If it is absent or returns null, each thread
+   * counts as a whole core.
    */
   measureContendedMs?(cpu: BackendChoice): Promise<number | null>
   /** number of such workloads that may share these cores or the GPU; default 1 */
@@ -74,7 +77,7 @@ interface Request extends SelectOptions {
   trials: GpuTrials
 }
 
-/** Serves one run at a time. */
+/** Chooses and opens the backend of one run at a time. */
 export class BackendSelector {
   private readonly gpu = new GpuCache()
   private nonGpuBackend: Backend | null = null
@@ -115,13 +118,13 @@ export class BackendSelector {
     const progress = options.onProgress && createCreepingProgress(options.onProgress)
     const request = {
       ...options,
-      onProgress: progress?.tell,
+      onProgress: progress?.report,
       isAuto,
       trials: new GpuTrials(openGpu, choice, workload),
     }
     return this.selectFastest(request)
       .catch((error) => this.handleGpuFailure(request, error))
-      .finally(progress?.end)
+      .finally(progress?.stop)
   }
 
   /** Frees the GPU, and returns the CPU's backend with the reason for it. */
@@ -181,7 +184,8 @@ export class BackendSelector {
         `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${describeRuledOut(trials)}`,
       )
     const backend = await this.openFirstThatPasses(request, [tuning.kernels, 'plain'], { tuning })
-    // The winner no longer passes, so the next run tunes again.
+    // The tuned kernels have failed the self-test. The tuning is marked as expired, so that the
+    // next run tunes again.
     if (backend.kernels !== tuning.kernels)
       await this.storeTuning(key, { ...tuning, measuredAtMs: 0 })
     return backend
@@ -195,10 +199,10 @@ export class BackendSelector {
   ): Promise<number> {
     const { gpuMs, cpuMs } = tuning
     const slowdownWithWholeCores = (gpuMs * cores) / cpuMs
-    const isClear = slowdownWithWholeCores <= 1 || gpuMs >= cpuMs
-    if (isClear || !measureContendedMs) return slowdownWithWholeCores
+    const isDecidedWithoutContention = slowdownWithWholeCores <= 1 || gpuMs >= cpuMs
+    if (isDecidedWithoutContention || !measureContendedMs) return slowdownWithWholeCores
 
-    const endTurn = await this.options.tunings?.takeTurn?.().catch(() => null)
+    const releaseLock = await this.options.tunings?.acquireLock?.().catch(() => null)
     try {
       // Another tab may have measured it meanwhile, and all must come to the same verdict.
       const stored = parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
@@ -211,7 +215,7 @@ export class BackendSelector {
       }
       return (gpuMs * cores) / contendedMs[cores]
     } finally {
-      endTurn?.()
+      releaseLock?.()
     }
   }
 
@@ -223,7 +227,7 @@ export class BackendSelector {
     const { tunings } = this.options
     const { model, batch } = trials.workload
     onProgress?.('autotuning', 0)
-    const endTurn = await tunings?.takeTurn?.().catch(() => null)
+    const releaseLock = await tunings?.acquireLock?.().catch(() => null)
     try {
       const tuningOfAnotherTab = await this.findTuning(key)
       if (tuningOfAnotherTab) return tuningOfAnotherTab
@@ -260,7 +264,7 @@ export class BackendSelector {
       await this.storeTuning(key, tuning)
       return tuning
     } finally {
-      endTurn?.()
+      releaseLock?.()
     }
   }
 
@@ -277,37 +281,39 @@ export class BackendSelector {
   }
 
   /**
-   * Remembered kernels are tested too, because the driver may have changed.
-   * @param lostMs when the run last lost a device
+   * Opens a backend with the first candidate kernels that pass the self-test. Stored kernels are
+   * tested too, because the driver may have changed.
+   * @param lastLossAtMs when the run last lost a device
    */
   private async openFirstThatPasses(
     request: Request,
     candidates: KernelVariants[],
-    { tuning, lostMs }: { tuning?: Tuning; lostMs?: number } = {},
+    { tuning, lastLossAtMs }: { tuning?: Tuning; lastLossAtMs?: number } = {},
   ): Promise<SelectedBackend> {
     const { trials, isAuto } = request
-    const [kernels, ...rest] = new Set(candidates)
+    const [kernels, ...remainingCandidates] = new Set(candidates)
     if (!kernels) throw new Error(trials.problems.at(-1))
     request.onProgress?.('self-test', 0)
     if (!(await trials.passesSelfTest(kernels)))
-      return this.openFirstThatPasses(request, rest, { lostMs })
+      return this.openFirstThatPasses(request, remainingCandidates, { lastLossAtMs })
     const { commands } = await trials.open()
     commands.isNudging = tuning?.isNudging ?? false
     const backend = await trials.createBackend(kernels, {
       kernels: describeVariants(kernels),
       ...(tuning && { speedup: tuning.cpuMs / tuning.gpuMs }),
     })
-    const replace = () => {
+    const reopenAfterLoss = () => {
       const nowMs = performance.now()
       // A single loss is no fault of the kernels: laptops lose their device when they sleep.
       const areKernelsSuspect =
-        commands.areKernelsToBlame || (lostMs !== undefined && nowMs - lostMs < REPEATED_LOSS_MS)
+        commands.areKernelsToBlame ||
+        (lastLossAtMs !== undefined && nowMs - lastLossAtMs < REPEATED_LOSS_MS)
       if (areKernelsSuspect) trials.problems.push(describeGpuProblem(commands.failure))
       this.gpu.close()
       return this.openFirstThatPasses(
         { ...request, onProgress: undefined },
-        areKernelsSuspect ? rest : candidates,
-        { lostMs: nowMs },
+        areKernelsSuspect ? remainingCandidates : candidates,
+        { lastLossAtMs: nowMs },
       )
     }
     let reopened: Promise<Backend> | null = null
@@ -320,7 +326,7 @@ export class BackendSelector {
       },
       fallsBack: isAuto,
       reopen: () => {
-        reopened ??= replace().catch((error) => this.handleGpuFailure(request, error))
+        reopened ??= reopenAfterLoss().catch((error) => this.handleGpuFailure(request, error))
         return reopened
       },
     }

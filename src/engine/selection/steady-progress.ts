@@ -1,11 +1,12 @@
 const CREEP_INTERVAL_MS = 5_000
-/** the share of what remains by which the fraction then rises */
+/** In each interval, the fraction rises by this share of what remains. */
 const CREEP_SHARE = 0.02
 
 /**
- * Lets progress creep on between two reports. A room gives up a tab that shows none for a minute,
- * and a slow compiler or the wait for another tab's autotuning can take longer. Only for work that
- * has deadlines of its own.
+ * Wraps a progress callback, so that the fraction keeps rising slowly between real reports. The
+ * other tabs drop a tab that shows no progress for a minute, and a slow shader compiler or the wait
+ * for another tab's autotuning can take longer. Use it only for work that has its own timeouts,
+ * since it hides a stall.
  */
 export function createCreepingProgress<Stage>(
   onProgress: (stage: Stage, fraction: number) => void,
@@ -24,5 +25,5 @@ export function createCreepingProgress<Stage>(
       report(lastReport.stage, lastReport.fraction + CREEP_SHARE * (1 - lastReport.fraction)),
     CREEP_INTERVAL_MS,
   )
-  return { tell: report, end: () => clearInterval(timer) }
+  return { report, stop: () => clearInterval(timer) }
 }

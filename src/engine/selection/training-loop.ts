@@ -62,7 +62,8 @@ export async function createTrainingLoop(
       for (let step = 0; step < count; step++) {
         await submitStep()
         losses.push(runner.loss())
-        // If the device is lost, only the first of them is awaited.
+        // If the device is lost, all pending losses reject, but only the first is awaited. The
+        // others need a handler.
         losses[step].catch(logIgnored('backend', 'reading a loss'))
         if (runner.stepsAhead > 0) await yieldToMessages()
         await losses[step - runner.stepsAhead]
@@ -88,6 +89,8 @@ export async function timeLoops(
     const start = performance.now()
     await Promise.all(loops.map((loop) => loop.steps(count)))
     const ms = performance.now() - start
+    // A stretch that is nearly long enough counts. Otherwise the number of steps grows, at most a
+    // hundredfold.
     if (ms >= 0.7 * durationMs) return ms / count
     count = Math.ceil(count * Math.min(100, durationMs / ms))
   }

@@ -13,7 +13,8 @@ const MAX_AGE_MS = 30 * DAY_MS
 const MAX_AGE_WITH_PROBLEM_MS = DAY_MS
 
 /**
- * A tab that the browser has frozen, or a process that was killed, would keep its turn for good.
+ * The longest wait for the tuning lock. A tab that the browser has frozen, or a process that was
+ * killed, would never release it.
  */
 export const TUNING_TURN_TIMEOUT_MS = 60_000
 
@@ -27,15 +28,17 @@ const tuningSchema = z.object({
   /** Raise it when the variants change. */
   version: z.literal(1),
   kernels: z.literal('plain').or(variantsSchema) as z.ZodType<KernelVariants>,
-  /** a step of all workers on the GPU, and on one core */
+  /** `gpuMs` and `cpuMs` are the times of a step of all workers, on the GPU and on one core. */
   gpuMs: z.number().positive(),
   cpuMs: z.number().positive(),
   /**
-   * by the number of threads: a step of all workers on one of them while all compute. It is
-   * measured only if it decides between GPU and CPU
+   * For each number of threads: the time of a step of all workers on one thread, while all threads
+   * compute. It is measured only if it decides between GPU and CPU.
    */
   contendedMs: z.record(z.string(), z.number().positive()).optional(),
-  /** whether results arrive sooner if the browser is nudged (wgsl/commands.ts) */
+  /**
+   * whether results arrive sooner if the GPU is polled while they are awaited (wgsl/commands.ts)
+   */
   isNudging: z.boolean().optional(),
   /** why other kernels were ruled out */
   problem: z.string().max(1_000).nullable(),
@@ -47,10 +50,10 @@ export interface TuningStore {
   get(key: string): Promise<unknown>
   put(key: string, tuning: Tuning): Promise<unknown>
   /**
-   * Waits until nobody else on this machine is tuning, because they would spoil each other's times.
-   * Resolves with what ends the turn.
+   * Waits until no other tab or process on this machine is tuning, because they would spoil each
+   * other's times. Resolves with a function that releases the lock.
    */
-  takeTurn?(): Promise<() => void>
+  acquireLock?(): Promise<() => void>
 }
 
 export function parseFreshTuning(stored: unknown): Tuning | null {

@@ -50,7 +50,7 @@ export function getWorkload(config: RunConfig, workers = 1): Workload {
 /** Larger batches are hardly faster on a CPU, and would only make the measurement long. */
 const MAX_CPU_BATCH = 16
 const MEASURE_MS = 120
-const SUSTAINED = { ms: 2_000, batch: 64 }
+const SUSTAINED_MEASUREMENT = { ms: 2_000, batch: 64 }
 
 /** The time of a step of all workers on a GPU. */
 export const measureGpuStepMs = (backend: Backend, workload: Workload): Promise<number> =>
@@ -91,15 +91,16 @@ export async function measureCpuStepMs(backend: Backend, workload: Workload): Pr
 /** The mean time of one worker's step over some seconds, in which other threads may compute too. */
 export function measureSustainedStepMs(backend: Backend, workload: Workload): Promise<number> {
   const { model, batch } = workload
-  const examples = Math.min(batch, SUSTAINED.batch)
+  const examples = Math.min(batch, SUSTAINED_MEASUREMENT.batch)
   return averageOverRun(workload, async (mode, share) => {
     const loop = await createTrainingLoop(backend, model, {
       ...createTrialBatch(model, examples),
       mode,
     })
     try {
+      // One step warms the loop up.
       await timeLoops([loop], 0)
-      return ((await timeLoops([loop], share * SUSTAINED.ms)) / examples) * batch
+      return ((await timeLoops([loop], share * SUSTAINED_MEASUREMENT.ms)) / examples) * batch
     } finally {
       loop.dispose()
     }

@@ -156,7 +156,7 @@ it('adapts recipes to flags that override a partial file, but not a complete one
 
 it('knows which models have BatchNorm', () => {
   const built = modalities.images.models.filter(
-    (model) => buildBaseModel(resolveConfig({ model }).config).normalizes,
+    (model) => buildBaseModel(resolveConfig({ model }).config).batchNormScope,
   )
   expect(new Set(modelsWithBatchNorm)).toEqual(new Set(built))
 })

@@ -4,7 +4,7 @@
 
 /** The largest number of classes for models of own images, because a label is one byte. */
 export const MAX_CLASSES = 256
-/** The largest number of characters in the name of a class. All other places take it from here. */
+/** The largest number of characters in the name of a class. */
 export const MAX_CLASS_NAME_LENGTH = 100
 
 /** Matches one name of a list: in quotes, with inner quotes doubled, or up to the next comma. */
@@ -52,9 +52,9 @@ function splitQuotedNames(text: string): string[] | null {
 export const foldName = (name: string): string => name.normalize('NFC').toLowerCase()
 
 /**
- * Compares two names as people sort them: 1, 2, 10, and cat, Dog, eel. `Intl.Collator` would do it
- * by the rules of the language that is set, which also change between versions of browsers, and
- * models number their classes by this order.
+ * Compares two names as people sort them: 1, 2, 10, and cat, Dog, eel. Models number their classes
+ * by this order, so it must be the same everywhere. That rules out `Intl.Collator`, whose order
+ * depends on the language and on the browser's version.
  */
 export function compareNames(a: string, b: string): number {
   const [left, right] = [splitForSorting(a), splitForSorting(b)]

@@ -12,6 +12,18 @@ export class TextError extends Error {
 
 /** Number of bytes at the beginning of a file that show its encoding. */
 const START_BYTES = 4_096
+/** UTF-16 text has at least one NUL in this many bytes. */
+const UTF16_MAX_BYTES_PER_NULL = 100
+/** Its NULs are at least this many times as frequent at even positions as at odd ones, or vice versa. */
+const UTF16_MIN_NULL_IMBALANCE = 20
+/** In most scripts, it has at least one control byte in this many bytes. */
+const UTF16_MAX_BYTES_PER_CONTROL = 5
+/** An error quotes this many characters on each side of an unreadable one. */
+const EXCERPT_RADIUS = 20
+
+const LINE_FEED = 10
+const CARRIAGE_RETURN = 13
+const SPACE = 32
 
 /**
  * Detects the encoding by the byte-order mark, or else by NUL bytes. UTF-8 text has none, but in
@@ -21,27 +33,31 @@ function detectUnicodeEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-1
   const [first, second] = bytes
   if (first === 0xff && second === 0xfe) return 'utf-16le'
   if (first === 0xfe && second === 0xff) return 'utf-16be'
-  const start = bytes.subarray(0, START_BYTES)
-  const nulls = [0, 0]
-  let controls = 0
-  for (const [i, byte] of start.entries()) {
-    if (byte === 0) nulls[i % 2]++
-    if (byte < 32 && byte !== 10 && byte !== 13) controls++
+  const firstBytes = bytes.subarray(0, START_BYTES)
+  let evenNulls = 0
+  let oddNulls = 0
+  let controlCount = 0
+  for (const [i, byte] of firstBytes.entries()) {
+    if (byte === 0 && i % 2 === 0) evenNulls++
+    if (byte === 0 && i % 2 === 1) oddNulls++
+    if (byte < SPACE && byte !== LINE_FEED && byte !== CARRIAGE_RETURN) controlCount++
   }
-  const maxNulls = Math.max(...nulls)
+  const maxNulls = Math.max(evenNulls, oddNulls)
+  const hasFewNulls = maxNulls === 0 || firstBytes.length > UTF16_MAX_BYTES_PER_NULL * maxNulls
+  const hasNullsAtBoth = maxNulls < UTF16_MIN_NULL_IMBALANCE * Math.min(evenNulls, oddNulls)
   // A few NULs, or some at both even and odd positions, come from damage or from a file that is no
   // text.
-  if (maxNulls === 0 || 100 * maxNulls < start.length || 20 * Math.min(...nulls) > maxNulls)
-    return 'utf-8'
+  if (hasFewNulls || hasNullsAtBoth) return 'utf-8'
   // In UTF-16, most scripts have a byte in every character that would be a control character in
   // UTF-8. Chinese and Japanese do not, but would hardly ever be valid UTF-8.
-  if (5 * controls < start.length && isUtf8(start)) return 'utf-8'
-  return nulls[1] === maxNulls ? 'utf-16le' : 'utf-16be'
+  const hasFewControls = firstBytes.length > UTF16_MAX_BYTES_PER_CONTROL * controlCount
+  if (hasFewControls && isUtf8(firstBytes)) return 'utf-8'
+  return oddNulls === maxNulls ? 'utf-16le' : 'utf-16be'
 }
 
-function isUtf8(start: Uint8Array): boolean {
+function isUtf8(firstBytes: Uint8Array): boolean {
   try {
-    new TextDecoder('utf-8', { fatal: true }).decode(start, { stream: true })
+    new TextDecoder('utf-8', { fatal: true }).decode(firstBytes, { stream: true })
     return true
   } catch {
     return false
@@ -77,11 +93,11 @@ export function createTextStream(
 ): TransformStream<Uint8Array<ArrayBuffer>, string> {
   let decoder = encoding === undefined ? null : new TextDecoder(encoding, { fatal: true })
   /** The bytes that have arrived before the encoding was detected. */
-  let start = new Uint8Array()
+  let firstBytes = new Uint8Array()
   // The \n after a \r may be in the next piece.
   let pendingReturn = ''
-  let lines = 0
-  const write = (
+  let lineCount = 0
+  const decodeAndEnqueue = (
     bytes: Uint8Array<ArrayBuffer>,
     textDecoder: TextDecoder,
     controller: TransformStreamDefaultController<string>,
@@ -90,29 +106,29 @@ export function createTextStream(
     try {
       text = pendingReturn + decodeChunk(textDecoder, bytes)
     } catch {
-      throw createEncodingError(textDecoder.encoding, bytes, lines)
+      throw createEncodingError(textDecoder.encoding, bytes, lineCount)
     }
     pendingReturn = text.endsWith('\r') ? '\r' : ''
     text = text.slice(0, text.length - pendingReturn.length).replace(/\r\n?/g, '\n')
-    for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) lines++
+    for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) lineCount++
     if (text !== '') controller.enqueue(text)
   }
-  const begin = (controller: TransformStreamDefaultController<string>): TextDecoder => {
-    decoder = new TextDecoder(detectUnicodeEncoding(start), { fatal: true })
-    write(start, decoder, controller)
+  const startDecoding = (controller: TransformStreamDefaultController<string>): TextDecoder => {
+    decoder = new TextDecoder(detectUnicodeEncoding(firstBytes), { fatal: true })
+    decodeAndEnqueue(firstBytes, decoder, controller)
     return decoder
   }
   return new TransformStream({
     transform(piece, controller) {
-      if (decoder) return write(piece, decoder, controller)
-      start = concatBytes(start, piece)
-      if (start.length >= START_BYTES) begin(controller)
+      if (decoder) return decodeAndEnqueue(piece, decoder, controller)
+      firstBytes = concatBytes(firstBytes, piece)
+      if (firstBytes.length >= START_BYTES) startDecoding(controller)
     },
     flush(controller) {
-      const last = decoder ?? begin(controller)
+      const finalDecoder = decoder ?? startDecoding(controller)
       if (pendingReturn) controller.enqueue('\n')
       try {
-        controller.enqueue(last.decode())
+        controller.enqueue(finalDecoder.decode())
       } catch {
         controller.enqueue('\ufffd')
       }
@@ -143,11 +159,13 @@ export const decodeAs = (encoding: string, bytes: Uint8Array): string =>
 /** Creates an error that names the first line with an unreadable character. */
 function createEncodingError(encoding: string, bytes: Uint8Array, linesBefore = 0): TextError {
   const lines = new TextDecoder(encoding).decode(bytes).split(/\r\n?|\n/)
-  const number = lines.findIndex((line) => line.includes('\ufffd'))
-  const location = lines[number].indexOf('\ufffd')
-  const excerpt = lines[number].slice(Math.max(0, location - 20), location + 20).trim()
+  const lineIndex = lines.findIndex((line) => line.includes('\ufffd'))
+  const column = lines[lineIndex].indexOf('\ufffd')
+  const excerpt = lines[lineIndex]
+    .slice(Math.max(0, column - EXCERPT_RADIUS), column + EXCERPT_RADIUS)
+    .trim()
   return new TextError(
-    `is not in UTF-8 (line ${linesBefore + number + 1}: “${excerpt}”). Save it again with the encoding UTF-8; in Excel, as “CSV UTF-8”`,
+    `is not in UTF-8 (line ${linesBefore + lineIndex + 1}: “${excerpt}”). Save it again with the encoding UTF-8; in Excel, as “CSV UTF-8”`,
   )
 }
 

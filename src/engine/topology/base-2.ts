@@ -28,20 +28,20 @@ export type Pair = readonly [a: number, b: number, weight: number]
 /** Number of rounds after which all n workers have the exact mean: at most 2 log2(n) + 1. */
 export function countBase2Rounds(n: number): number {
   if (n < 2) return 0
-  const size = oddPart(n)
-  return countOddGroupRounds(size) + floorLog2(n / size)
+  const groupSize = oddPart(n)
+  return countOddGroupRounds(groupSize) + floorLog2(n / groupSize)
 }
 
 /** Returns the pairs of a round. After the last round of the sequence, it begins again. */
 export function listBase2Pairs(n: number, round: number): Pair[] {
   if (n < 2) return []
-  const size = oddPart(n)
-  const turn = round % countBase2Rounds(n)
-  const betweenGroups = turn - countOddGroupRounds(size)
-  if (betweenGroups >= 0) return pairsAtDistance(0, n, size * 2 ** betweenGroups)
-  const pairs = listOddGroupPairs(size, turn)
-  return range(n / size).flatMap((group) =>
-    pairs.map(([a, b, weight]): Pair => [group * size + a, group * size + b, weight]),
+  const groupSize = oddPart(n)
+  const roundInSequence = round % countBase2Rounds(n)
+  const roundBetweenGroups = roundInSequence - countOddGroupRounds(groupSize)
+  if (roundBetweenGroups >= 0) return pairsAtDistance(0, n, groupSize * 2 ** roundBetweenGroups)
+  const pairs = listOddGroupPairs(groupSize, roundInSequence)
+  return range(n / groupSize).flatMap((group) =>
+    pairs.map(([a, b, weight]): Pair => [group * groupSize + a, group * groupSize + b, weight]),
   )
 }
 

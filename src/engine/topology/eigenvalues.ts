@@ -13,12 +13,12 @@ export function hasEigenvaluesAbove(A: SquareMatrix, floor: number): boolean {
   const upper = A.map((row, i) =>
     Float64Array.from(row).map((a, j) => (i === j ? a - floor : (a + A[j][i]) / 2)),
   )
-  return upper.every((pivots, k) => {
+  return upper.every((pivotRow, k) => {
     for (let i = k + 1; i < A.length; i++) {
-      const [row, factor] = [upper[i], pivots[i] / pivots[k]]
-      for (let j = i; j < A.length; j++) row[j] -= factor * pivots[j]
+      const [row, factor] = [upper[i], pivotRow[i] / pivotRow[k]]
+      for (let j = i; j < A.length; j++) row[j] -= factor * pivotRow[j]
     }
-    return pivots[k] > 0
+    return pivotRow[k] > 0
   })
 }
 

@@ -11,7 +11,7 @@
 import { quoteValue } from '../base/errors.ts'
 import { TextError } from '../text/text-bytes.ts'
 
-/** As many as a run can have workers. */
+/** The largest number of nodes, which is the largest number of workers in a run. */
 const MAX_NODES = 128
 
 const isNumber = (cell: string) => /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i.test(cell)
@@ -36,8 +36,8 @@ export function parseGraphText(source: string): WrittenGraph {
   const isFile = source.trim().includes('\n')
   const allLines = source.split(isFile ? '\n' : ';').flatMap((line, i): Line[] => {
     // A dict of an edge's data can have a color such as '#f00'.
-    const comment = line.indexOf('#', line.trim().startsWith('#') ? 0 : line.indexOf('}') + 1)
-    const text = (comment < 0 ? line : line.slice(0, comment)).trim()
+    const commentStart = line.indexOf('#', line.trim().startsWith('#') ? 0 : line.indexOf('}') + 1)
+    const text = (commentStart < 0 ? line : line.slice(0, commentStart)).trim()
     return text === '' ? [] : [{ number: i + 1, text, cells: text.split(/[\s,;>]+/) }]
   })
   if (allLines.length === 0)
@@ -47,6 +47,8 @@ export function parseGraphText(source: string): WrittenGraph {
   const namedEdges = isFile && allLines.length > 1 ? readNamedColumns(allLines) : null
   const lines = namedEdges ?? (isFile && allLines.length > 1 ? stripHeader(allLines) : allLines)
   const { neighbors, ambiguity } = isFile && !namedEdges ? readNeighbors(lines, source) : {}
+  // An edge is two node numbers and at most a weight. Any other line of numbers is a row of a
+  // matrix.
   const isMatrix =
     !namedEdges &&
     lines[0].cells.every(isNumber) &&
@@ -58,11 +60,15 @@ export function parseGraphText(source: string): WrittenGraph {
   if (!neighbors && isMatrix) return { rows: parseMatrixRows(lines) }
   const edges = neighbors || lines.map(parseEdge)
   const arrowCount = lines.filter(({ text }) => /^\d+ *>/.test(text)).length
-  if (arrowCount % lines.length > 0)
+  if (arrowCount > 0 && arrowCount < lines.length)
     throw new TextError(`${arrowCount} of its ${lines.length} edges have a >; allowed: all or none`)
   const directionComment = /^# *(un)?directed\s*$/im.exec(source)
-  const { oneWay, bothWays, isConnected } = analyzeDirections(edges)
-  const seemsDirected = isFile && oneWay && isConnected && (bothWays || Boolean(neighbors))
+  const { hasOneWayEdges, hasTwoWayEdges, isConnected } = analyzeDirections(edges)
+  // Without arrows or a comment, a file counts as directed only if it is strongly connected
+  // although some edges lack their reverse, and it lists other edges in both directions or lists
+  // each node's neighbors.
+  const seemsDirected =
+    isFile && hasOneWayEdges && isConnected && (hasTwoWayEdges || Boolean(neighbors))
   const isDirected =
     arrowCount > 0 || (directionComment ? directionComment[1] === undefined : seemsDirected)
   return { edges, isDirected, ambiguity }
@@ -84,8 +90,8 @@ export function analyzeDirections(edges: readonly Edge[]) {
     return reached.size === nodes.size
   }
   return {
-    oneWay: hasReverse.includes(false),
-    bothWays: hasReverse.includes(true),
+    hasOneWayEdges: hasReverse.includes(false),
+    hasTwoWayEdges: hasReverse.includes(true),
     isConnected: reachesAll(false) && reachesAll(true),
   }
 }
@@ -117,16 +123,16 @@ function readNeighbors(
   lines: Line[],
   source: string,
 ): { neighbors?: Edge[] | false; ambiguity?: string } {
-  const declared = /^# *(edge|adjacency) list\s*$/im.exec(source)?.[1].toLowerCase()
-  if (declared === 'edge') return {}
-  const matrixEdges = !declared && parseAdjacencyMatrix(lines)
+  const declaredForm = /^# *(edge|adjacency) list\s*$/im.exec(source)?.[1].toLowerCase()
+  if (declaredForm === 'edge') return {}
+  const matrixEdges = !declaredForm && parseAdjacencyMatrix(lines)
   if (matrixEdges) return { neighbors: matrixEdges }
   const neighbors = parseAdjacencyList(lines)
-  const isAmbiguous = neighbors && !declared && lines.every(({ cells }) => cells.length === 3)
+  const isAmbiguous = neighbors && !declaredForm && lines.every(({ cells }) => cells.length === 3)
   if (!isAmbiguous) return { neighbors }
 
   const hasZeroWeight = lines.some(({ cells }) => cells[2] === '0')
-  const isSymmetric = !analyzeDirections(neighbors).oneWay
+  const isSymmetric = !analyzeDirections(neighbors).hasOneWayEdges
   // networkx writes the time into an adjacency list, but not into an edge list.
   const hasNetworkxHeader = /^# GMT/m.test(source)
   if (hasZeroWeight || isSymmetric || hasNetworkxHeader)
@@ -156,13 +162,14 @@ function stripHeader(lines: Line[]): Line[] {
       )
     return rest
   }
-  const countsColumns = names.length === rest.length && names.every((name, i) => name === String(i))
+  const isColumnNumbers =
+    names.length === rest.length && names.every((name, i) => name === String(i))
   const areWeights =
     names.length > 2 &&
     rest.every(
       ({ cells }) => cells.length === names.length && cells.every((cell) => Number(cell) <= 1),
     )
-  return countsColumns && areWeights ? rest : lines
+  return isColumnNumbers && areWeights ? rest : lines
 }
 
 /**

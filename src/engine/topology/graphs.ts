@@ -61,8 +61,8 @@ const topologyDefinitions = {
   },
   star: { graph: (n) => buildFromNeighbors(n, (i) => (i === 0 ? range(n) : [0])) },
   /**
-   * i sends to one of those in the exponential graph, in turn (Assran et al. 2019; Ying et al.
-   * 2021).
+   * In each round, i sends to one of its neighbors in the exponential graph, in turn (Assran et al.
+   * 2019; Ying et al. 2021).
    */
   'one-peer-exponential': {
     graph: (n, { round }) =>

@@ -49,11 +49,11 @@ export const readGraph = memoizeByText((text): OwnGraph | string => {
 function parseOwnGraph(source: string): OwnGraph {
   if (source.length > MAX_GRAPH_FILE_LENGTH)
     throw new TextError(`it has ${source.length} characters; allowed: ${MAX_GRAPH_FILE_LENGTH}`)
-  const written = parseGraphText(source)
+  const parsedText = parseGraphText(source)
   const { matrix, text, remarks } =
-    'rows' in written
-      ? buildFromRows(written.rows)
-      : buildFromEdges(written.edges, written.isDirected, written.ambiguity)
+    'rows' in parsedText
+      ? buildFromRows(parsedText.rows)
+      : buildFromEdges(parsedText.edges, parsedText.isDirected, parsedText.ambiguity)
   if (text.length > MAX_GRAPH_LENGTH)
     throw new TextError(
       `its numbers take ${text.length} characters; allowed: ${MAX_GRAPH_LENGTH}. Write fewer digits`,
@@ -77,18 +77,18 @@ function parseOwnGraph(source: string): OwnGraph {
 }
 
 function buildFromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) {
-  const senders = Array.from(
+  const inNeighbors = Array.from(
     { length: 1 + edges.reduce((maxNode, [i, j]) => Math.max(maxNode, i, j), 0) },
     () => new Set<number>(),
   )
   for (const [i, j] of edges.filter(([i, j]) => i !== j)) {
-    if (!isDirected) senders[i].add(j)
-    senders[j].add(i)
+    if (!isDirected) inNeighbors[i].add(j)
+    inNeighbors[j].add(i)
   }
-  const { oneWay, bothWays, isConnected } = analyzeDirections(edges)
+  const { hasOneWayEdges, hasTwoWayEdges, isConnected } = analyzeDirections(edges)
   if (isDirected && !isConnected)
     throw new TextError('some node cannot reach another; allowed: a strongly connected graph')
-  const isolatedNode = senders.length > 1 ? senders.findIndex(({ size }) => size === 0) : -1
+  const isolatedNode = inNeighbors.length > 1 ? inNeighbors.findIndex(({ size }) => size === 0) : -1
   if (isolatedNode >= 0)
     throw new TextError(
       `node ${isolatedNode} has no neighbor; allowed: a connected graph whose nodes are numbered from 0`,
@@ -96,11 +96,11 @@ function buildFromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) 
   return {
     matrix: isDirected
       ? makeDoublyStochastic(
-          senders.map((nodeSenders, i) =>
-            senders.map((_, j) => Number(i === j || nodeSenders.has(j))),
+          inNeighbors.map((nodeSenders, i) =>
+            inNeighbors.map((_, j) => Number(i === j || nodeSenders.has(j))),
           ),
         )
-      : metropolisMatrix(senders.map((nodeSenders) => [...nodeSenders])),
+      : metropolisMatrix(inNeighbors.map((nodeSenders) => [...nodeSenders])),
     text: edges
       .map(([from, ...rest]) => `${from}${isDirected ? '>' : ' '}${rest.join(' ')}`)
       .join(';'),
@@ -109,8 +109,8 @@ function buildFromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) 
       isDirected &&
         'it is read as a directed graph; a line "# undirected" in its file changes that',
       !isDirected &&
-        oneWay &&
-        (isConnected || bothWays) &&
+        hasOneWayEdges &&
+        (isConnected || hasTwoWayEdges) &&
         'its edges count in both directions; for a directed graph, write 0>1, or a line "# directed"',
       edges.some(({ length }) => length > 2) &&
         'the weights of its edges are not used. For weights of your own, give a mixing matrix',
@@ -128,14 +128,17 @@ function buildFromRows(rows: number[][]) {
         throw new TextError(
           `${kind} ${i} sums to ${Number(total.toPrecision(7))}; allowed: a doubly stochastic matrix, whose rows and columns sum to 1, or an adjacency matrix`,
         )
-  const isRough = [...sums.row, ...sums.column].some((total) => Math.abs(total - 1) > TOLERANCE)
+  const needsRescaling = [...sums.row, ...sums.column].some(
+    (total) => Math.abs(total - 1) > TOLERANCE,
+  )
   return {
     // Rows that sum to nearly 1 would scale the models in every round.
-    matrix: isRough ? makeDoublyStochastic(rows) : withDiagonal(rows),
+    matrix: needsRescaling ? makeDoublyStochastic(rows) : withDiagonal(rows),
     // The decimal point keeps a matrix of whole numbers from being read as edges.
     text: rows.map((row) => row.map((w) => (w === 1 ? '1.0' : w)).join()).join(';'),
     remarks: [
-      isRough && 'its weights are rounded, and were scaled so that rows and columns sum to 1',
+      needsRescaling &&
+        'its weights are rounded, and were scaled so that rows and columns sum to 1',
     ],
   }
 }
@@ -160,6 +163,8 @@ function makeDoublyStochastic(weights: number[][]): MixingMatrix {
  * aperiodic: the lengths of its cycles have no common divisor.
  */
 function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
+  // A breadth-first search from node 0. The period is the greatest common divisor of depth(from) +
+  // 1 - depth(to) over all edges, and 1 if a node keeps some of its own vector.
   const depths = new Map([[0, 0]])
   let period = matrix.some((row, i) => row[i] > TOLERANCE) ? 1 : 0
   for (const [from, depth] of depths)
@@ -181,7 +186,10 @@ function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
 
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
-/** Quasi-global momentum and GUT are stable down to the first, GT-DSUM down to the second. */
+/**
+ * The lower bounds on eigenvalues that algorithms need. Quasi-global momentum and global update
+ * tracking are stable down to -1/3, and GT-DSUM down to -0.7.
+ */
 const eigenvalueFloors = [-1 / 3, -0.7]
 
 /** A placeholder for a graph that is missing or invalid, for example while it is being typed. */

@@ -54,7 +54,7 @@ export function gapPerRound(topology: Topology, n: number): number {
     const rounds = Array.from({ length: getTopologyPeriod(topology, n) }, (_, round) =>
       mixingMatrix(topology, n, { seed: 0, round }),
     )
-    const periodProduct = rounds.reduce((before, W) => multiplyMatrices(W, before))
+    const periodProduct = rounds.reduce((product, W) => multiplyMatrices(W, product))
     // These matrices are circulant, so the norm is the largest size of an eigenvalue.
     return 1 - Math.max(0, 1 - spectralGap(periodProduct)) ** (1 / rounds.length)
   }
@@ -78,10 +78,10 @@ export function gapPerRound(topology: Topology, n: number): number {
 function kautzGap(n: number): number {
   if (n <= 4) return 1
   const orbit: number[] = []
-  let at = 1
-  for (; !orbit.includes(at); at = (3 * (n - at)) % n) orbit.push(at)
-  const length = orbit.length - orbit.indexOf(at)
-  return 1 - Math.max(1, 2 * Math.sin((Math.PI * Math.floor(length / 2)) / length)) / 4
+  let worker = 1
+  for (; !orbit.includes(worker); worker = (3 * (n - worker)) % n) orbit.push(worker)
+  const cycleLength = orbit.length - orbit.indexOf(worker)
+  return 1 - Math.max(1, 2 * Math.sin((Math.PI * Math.floor(cycleLength / 2)) / cycleLength)) / 4
 }
 
 /**

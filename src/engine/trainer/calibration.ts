@@ -52,8 +52,8 @@ export async function calibrate(parts: CalibrationParts, parameters: Vector): Pr
       : prepareOnCpu(parts.backend, runner, parameters, batches)
     for (const { node, inputs } of fuseLayers(model)) {
       const { layer } = node
-      // `follow` is the momentum of the running statistics. With 0, they never change.
-      if (layer.op !== 'batch-norm' || layer.follow === 0) continue
+      // `momentum` is the momentum of the running statistics. With 0, they never change.
+      if (layer.op !== 'batch-norm' || layer.momentum === 0) continue
       runner.state?.write(statistics)
       const moments = new ChannelMoments(layer.mean.size)
       await measureLayer(

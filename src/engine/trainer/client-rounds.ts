@@ -157,12 +157,12 @@ export class ClientRounds {
       context: {
         ...context,
         /**
-         * `own` says whether this worker's vectors count: true for a client, false for the server's
+         * `includesThisWorker` says whether this worker's vectors count: true for a client, false for the server's
          * step.
          */
         participation: {
           share: (privacy ? config.clientsPerRound : participants.length) / config.clients,
-          own: true,
+          includesThisWorker: true,
         },
       },
       privacy,
@@ -304,7 +304,10 @@ export class ClientRounds {
       ...context,
       step: LAST_STEP,
       isIdle: true,
-      participation: context.participation && { ...context.participation, own: false },
+      participation: context.participation && {
+        ...context.participation,
+        includesThisWorker: false,
+      },
       gradient: async () => this.parts.device.gradient.zero(),
       average: (vectors, algorithmScalars) =>
         rounds.runOnVectors(roundIndex, modelState.attachTo(vectors), (arrays) =>

@@ -13,7 +13,7 @@ export interface Participation {
   /** The fraction of the workers that take part. */
   share: number
   /** Whether this worker takes part. */
-  own: boolean
+  includesThisWorker: boolean
   ranks: number[]
 }
 
@@ -28,7 +28,7 @@ export function findParticipation(
 ): Participation | undefined {
   if (config.participation === 1 || findPartnerKind(config) !== 'everybody') return undefined
   const ranks = drawParticipants(config, size, Math.floor(step / stepsPerRound(config)))
-  return { share: ranks.length / size, own: ranks.includes(rank), ranks }
+  return { share: ranks.length / size, includesThisWorker: ranks.includes(rank), ranks }
 }
 
 /**
@@ -69,7 +69,7 @@ export function isIdleAt(
   const isOutOfTime =
     config.speedRatio > 1 && step % stepsPerRound(config) >= countLocalSteps(config, worker)
   if (isOutOfTime) return true
-  const takesPart = findParticipation(config, position, step)?.own ?? true
+  const takesPart = findParticipation(config, position, step)?.includesThisWorker ?? true
   return !takesPart
 }
 

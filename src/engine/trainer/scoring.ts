@@ -167,7 +167,7 @@ export function selectPredictions(
  * of a number (`number`).
  */
 export const isClassifier = ({ positions, extras }: Model): boolean =>
-  positions === 1 && !extras.number && !extras.regression
+  positions === 1 && !extras.steppedTarget && !extras.regression
 
 /** The number of examples of each class. */
 export const countSupport = (confusion: Uint32Array, classes: number): number[] =>
@@ -206,7 +206,7 @@ export function computeMetrics(
   const support = countSupport(confusion, classes)
   const correct = rows.map((row, label) => row[model.positions > 1 ? CORRECT_COLUMN : label])
   const classAccuracy = correct.map((count, label) => divideOrZero(count, support[label]))
-  const accuracy = model.extras.number
+  const accuracy = model.extras.steppedTarget
     ? computeExplainedVariance(rows)
     : sum(correct) / sum(confusion)
   const balancedAccuracy = isClassifier(model)

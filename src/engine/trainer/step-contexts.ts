@@ -7,7 +7,7 @@
  * whitening filters. This file sends it along whenever they exchange the model.
  */
 
-import type { ExchangedVectors, SettlingContext, StepContext } from '../algorithms/types.ts'
+import type { ExchangedVectors, RosterChangeContext, StepContext } from '../algorithms/types.ts'
 import {
   type AveragingOptions,
   countScalars,
@@ -61,7 +61,7 @@ export class StepContexts {
     const { rank, size } = communicator
     const learningRate = computeLearningRate(config, step, batches.batchesPerEpoch)
     const participation = findParticipation(config, communicator, step)
-    const takesPart = participation?.own ?? true
+    const takesPart = participation?.includesThisWorker ?? true
     const contributors = { ranks: participation?.ranks, includesSelf: takesPart }
     const isIdle = isIdleAt(config, { rank, size, worker }, step)
     return {
@@ -106,7 +106,7 @@ export class StepContexts {
    * come or gone. There, all workers contribute equally to an average.
    * @param averageOverStayed averages over the workers that were in the run before the change
    */
-  createForSettling(step: number, averageOverStayed: ArrayRound): SettlingContext {
+  createForSettling(step: number, averageOverStayed: ArrayRound): RosterChangeContext {
     const { options, modelState, rounds } = this.parts
     this.pendingMix = null
     return {

@@ -113,7 +113,7 @@ export class WorkerBatches {
 
   /** Undefined unless the run calibrates BatchNorm. */
   prepareCalibration(model: Model, communicator: Communicator): DeviceLoaderOptions['calibration'] {
-    if (this.config.calibrationImages === 0 || !model.normalizes) return undefined
+    if (this.config.calibrationImages === 0 || !model.batchNormScope) return undefined
     return {
       examples: selectExamples(
         this.shard,

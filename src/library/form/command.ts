@@ -33,18 +33,12 @@ import { getFieldFlag } from './fields.ts'
 import { fileSettings, isTooLongToInline } from './file-settings.ts'
 import { formatFieldIssue } from './issue-text.ts'
 
-/*
- * How a run is repeated on the command line: with the fewest flags that give the same model, which
- * can be pasted into bash, zsh and PowerShell. Everything that shows such a command takes it from
- * here: the dashboard, the page of a sweep, notebooks.
- */
-
 /**
  * Returns the value of --dataset. For the user's own data, it has the placeholder PATH, which they
  * must replace.
  */
 export const formatDatasetFlagValue = (dataset: string): string =>
-  findUserData({ dataset })?.prefix.concat('PATH') ?? dataset
+  findUserData({ dataset })?.pathPrefix.concat('PATH') ?? dataset
 
 /** A finished run, with as much as is known about how it was computed. */
 export interface PastRun {

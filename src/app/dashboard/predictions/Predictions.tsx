@@ -84,7 +84,7 @@ export function Predictions() {
     shape: resolveRawDataFormat(run.config).imageShape,
   }
   // Whether the examples of this run may be displayed as images.
-  const canShowImages = findUserData(run.config)?.isShown ?? true
+  const canShowImages = findUserData(run.config)?.showsExamples ?? true
   // Workers that simulate clients all have the same model.
   const hasSingleModel = run.workers.length === 1 || hasClients(run.config)
   // Without a separate averaged model, only the worker's own predictions are shown.

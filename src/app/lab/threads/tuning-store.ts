@@ -23,7 +23,7 @@ export const browserTunings: TuningStore = {
   /**
    * Waits until no other tab is tuning, and resolves with the function that ends this tab's turn.
    */
-  async takeTurn() {
+  async acquireLock() {
     const locks = await getLockManager()
     return new Promise((resolve, reject) => {
       if (!locks) return resolve(() => {})

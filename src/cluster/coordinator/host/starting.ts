@@ -107,7 +107,7 @@ function chooseWorkers({
   )
   if (freeTabs.length === 0 && host && !host.hasData)
     return {
-      refusal: `To train, one tab needs ${getModality(settings).user.requirement}, or choose another data set.`,
+      refusal: `To train, one tab needs ${getModality(settings).userData.requirement}, or choose another data set.`,
     }
 
   const workers = listTrainingTabs(freeTabs, assignment).map(({ id, name }) => ({ id, name }))

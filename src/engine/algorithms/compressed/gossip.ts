@@ -14,7 +14,7 @@ import type {
   Algorithm,
   AlgorithmDefinition,
   AlgorithmParts,
-  SettlingContext,
+  RosterChangeContext,
   StepContext,
 } from '../types.ts'
 import { createMixedCopies, createSeparateCopies } from './public-copies.ts'
@@ -28,8 +28,9 @@ export interface GossipSettings {
 }
 
 /**
- * Returns gamma. Public copies lag behind by about 1 / ratio rounds, or a third of that if the
- * largest changes are sent first. With a larger gamma than this, gossip overshoots.
+ * Returns gamma: the run's setting, or an automatic value if the setting is 0. Public copies lag
+ * behind by about 1 / ratio rounds, or a third of that if the largest changes are sent first (all
+ * sparsifiers but `block`). With a gamma above 1 / lag, gossip overshoots.
  */
 function chooseConsensusStepSize({ consensusStepSize, compressor }: GossipSettings): number {
   if (consensusStepSize > 0) return consensusStepSize
@@ -47,18 +48,22 @@ export function withCompressedGossip(
   const { valueBits = 32, quantizesModelsToSigns } = run
   const gamma = chooseConsensusStepSize(run)
   const sendsOneMessage = run.gossipsInOneMessage && !parts.isGraphChanging
+  // If all workers take nearly the same steps, one bit for each change of the model is enough
+  // beside a quantized tracker.
   const sendsSigns =
     quantizesModelsToSigns &&
     sendsOneMessage &&
     definition.hasCloseModels &&
     run.compressor.id === 'identity' &&
     valueBits <= 4
+  const createVectorGossip = (kind: VectorKind): VectorGossip => {
+    if (kind === 'tracker' && !parts.isGraphChanging) return createErrorFeedbackGossip(parts, gamma)
+    return createCopiesGossip(parts, gamma, kind, kind === 'model' ? algorithm.model : undefined)
+  }
   const gossips = (definition.compressible ?? []).map((kind) => ({
     kind,
     compressor: kind === 'model' && sendsSigns ? createQuantizer(1) : parts.compressor,
-    ...(kind === 'tracker' && !parts.isGraphChanging
-      ? createErrorFeedbackGossip(parts, gamma)
-      : createCopiesGossip(parts, gamma, kind, kind === 'model' ? algorithm.model : undefined)),
+    ...createVectorGossip(kind),
   }))
   return {
     ...algorithm,
@@ -71,9 +76,8 @@ export function withCompressedGossip(
             const vector = vectors[gossip.kind]
             return vector ? [{ ...gossip, vector }] : []
           })
-          for (const round of sendsOneMessage
-            ? [transfers]
-            : transfers.map((transfer) => [transfer])) {
+          const rounds = sendsOneMessage ? [transfers] : transfers.map((transfer) => [transfer])
+          for (const round of rounds) {
             // All compressions start before any is awaited, so that a GPU needs only one read-back.
             const sent = await Promise.all(
               round.map(({ compressor, prepareMessage, vector }) =>
@@ -108,7 +112,7 @@ interface VectorGossip extends Pick<Algorithm, 'writeCopiesPull'> {
    * and this function does the round itself.
    */
   applyRound(vector: Vector, sent: Message, mixed: Message, context: StepContext): unknown
-  restart(context: SettlingContext): unknown
+  restart(context: RosterChangeContext): unknown
 }
 
 /**
@@ -121,22 +125,21 @@ function createCopiesGossip(
   kind: VectorKind,
   start?: Vector,
 ): VectorGossip {
-  const difference = memory.scratch()
+  const scratch = memory.scratch()
   const fixedGraphCopies = isGraphChanging ? null : createMixedCopies(memory, ` of ${kind}`, start)
   const copies = fixedGraphCopies ?? createSeparateCopies(memory, ` of ${kind}`, start)
   return {
     writeCopiesPull: copies.writePull,
-    prepareMessage: (vector) => difference.set(vector).add(-1, copies.own),
+    prepareMessage: (vector) => scratch.set(vector).add(-1, copies.ownCopy),
     applyRound(vector, sent, mixed, context) {
-      fixedGraphCopies?.addIncrements(sent, mixed)
-      return fixedGraphCopies
-        ? fixedGraphCopies.pull(vector, gamma)
-        : copies.gossip(vector, gamma, sent, context, kind)
+      if (!fixedGraphCopies) return copies.gossip(vector, gamma, sent, context, kind)
+      fixedGraphCopies.addIncrements(sent, mixed)
+      return fixedGraphCopies.pull(vector, gamma)
     },
     async restart(context) {
-      if (start) await context.makeCommon({ residual: difference.set(start) })
-      else difference.zero()
-      copies.restart(difference)
+      const commonStart = start ? scratch.set(start) : scratch.zero()
+      if (start) await context.makeCommon({ residual: commonStart })
+      copies.restart(commonStart)
     },
   }
 }

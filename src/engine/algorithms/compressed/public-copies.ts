@@ -17,8 +17,8 @@ import type { StepContext } from '../types.ts'
  *     x_i = x_i + gamma sum_j W_ij (h_j - h_i)
  */
 export interface PublicCopies {
-  /** h_i */
-  readonly own: Vector
+  /** This worker's public copy, h_i. */
+  readonly ownCopy: Vector
   gossip(
     x: Vector,
     gamma: number,
@@ -55,17 +55,17 @@ export interface MixedCopies extends PublicCopies {
  * @param start the initial value of all copies, the same on every worker; default zero
  */
 export function createMixedCopies(memory: Memory, nameSuffix = '', start?: Vector): MixedCopies {
-  const own = memory.vector(`own copy${nameSuffix}`, start)
-  const mixed = memory.vector(`mixed copies${nameSuffix}`, start)
+  const ownCopy = memory.vector(`own copy${nameSuffix}`, start)
+  const mixedCopies = memory.vector(`mixed copies${nameSuffix}`, start)
   return {
-    own,
+    ownCopy,
     addIncrements(increment, mixedIncrements) {
-      mixed.addMessage(1, mixedIncrements)
-      own.addMessage(1, increment)
+      mixedCopies.addMessage(1, mixedIncrements)
+      ownCopy.addMessage(1, increment)
     },
-    writePull: (into) => into.set(mixed).add(-1, own),
+    writePull: (into) => into.set(mixedCopies).add(-1, ownCopy),
     pull(x, gamma) {
-      x.add(gamma, mixed).add(-gamma, own)
+      x.add(gamma, mixedCopies).add(-gamma, ownCopy)
     },
     async gossip(x, gamma, increment, context) {
       const [mixedIncrements] = await context.mixMessages([increment])
@@ -73,8 +73,8 @@ export function createMixedCopies(memory: Memory, nameSuffix = '', start?: Vecto
       this.pull(x, gamma)
     },
     restart(common) {
-      own.set(common)
-      mixed.set(common)
+      ownCopy.set(common)
+      mixedCopies.set(common)
     },
   }
 }
@@ -90,15 +90,16 @@ export function createSeparateCopies(
   nameSuffix = '',
   start?: Vector,
 ): PublicCopies {
-  const own = memory.vector(`own copy${nameSuffix}`, start)
+  const ownCopy = memory.vector(`own copy${nameSuffix}`, start)
   /** the value that every copy starts from */
   const origin = memory.vector(`first copy${nameSuffix}`, start)
   const copies = new Map<number, Vector>()
   const ledger = memory.value(`increments${nameSuffix}`, {
     /** the latest increments, as long as together they are shorter than h */
     recent: [] as Message[],
-    /** The number of increments so far. `known` says how many of them each rank has received. */
+    /** the number of increments that this worker has made */
     made: 0,
+    /** for each rank, how many of these increments it has received */
     known: {} as Record<number, number>,
     /** ranks whose copies this worker keeps */
     heard: [] as number[],
@@ -113,7 +114,7 @@ export function createSeparateCopies(
     ledger.value.made++
     recent.push(increment)
     let scalars = recent.reduce((sum, message) => sum + countScalars(message), 0)
-    while (scalars >= own.size) scalars -= countScalars(recent.shift() as Message)
+    while (scalars >= ownCopy.size) scalars -= countScalars(recent.shift() as Message)
   }
   const getNeighborCopy = (rank: number): Vector => {
     const copy = copies.get(rank) ?? memory.vector(`copy ${rank}${nameSuffix}`, origin)
@@ -122,41 +123,42 @@ export function createSeparateCopies(
     return copy
   }
   return {
-    own,
+    ownCopy,
     async gossip(x, gamma, increment, context, kind) {
-      own.addMessage(1, increment)
+      ownCopy.addMessage(1, increment)
       recordIncrement(increment)
-      const { recent, made, known } = ledger.value
+      const { recent, made: incrementCount, known: receivedCounts } = ledger.value
       const messages = new Map<number, Message[]>()
       for (const rank of context.neighbors()) {
-        const missedCount = made - (known[rank] ?? 0)
+        const missedCount = incrementCount - (receivedCounts[rank] ?? 0)
         messages.set(
           rank,
           missedCount <= recent.length
             ? recent.slice(-missedCount)
-            : [{ kind: 'dense', size: own.size, values: await own.read() }],
+            : [{ kind: 'dense', size: ownCopy.size, values: await ownCopy.read() }],
         )
-        known[rank] = made
+        receivedCounts[rank] = incrementCount
       }
       const weights = context.weights()
       const received = await context.tradeMessages(messages, kind)
       for (const [rank, increments] of received)
         for (const message of increments) {
-          // Without quantization, a dense increment is never shorter than h, so such a message is
-          // all of h.
+          // A dense message without quantization is the neighbor's whole h, since such an increment
+          // would be no shorter than h. It replaces the copy.
           if (message.kind === 'dense' && !message.bits) getNeighborCopy(rank).zero()
           getNeighborCopy(rank).addMessage(1, message)
         }
-      // If a neighbor's increments were refused, its weight stays with this worker.
+      // A neighbor from which no valid increments were received is left out, so its weight stays
+      // with this worker.
       for (const [rank, weight] of weights)
         if (received.has(rank))
-          x.add(gamma * weight, getNeighborCopy(rank)).add(-gamma * weight, own)
+          x.add(gamma * weight, getNeighborCopy(rank)).add(-gamma * weight, ownCopy)
     },
     restart(common) {
       for (const rank of ledger.value.heard) memory.deleteVector(`copy ${rank}${nameSuffix}`)
       copies.clear()
       ledger.value = { recent: [], made: 0, known: {}, heard: [] }
-      own.set(common)
+      ownCopy.set(common)
       origin.set(common)
     },
   }

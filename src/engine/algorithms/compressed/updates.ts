@@ -63,7 +63,7 @@ function withCompressedAverages(
     kind,
     residual: memory.vector(`uplink residual of ${kind}`),
   }))
-  const start = memory.scratch().set(algorithm.model)
+  const commonModel = memory.scratch().set(algorithm.model)
   const update = memory.scratch()
   return {
     ...algorithm,
@@ -75,28 +75,30 @@ function withCompressedAverages(
           const vector = vectors[kind]
           if (!vector) continue
           update.set(vector)
-          if (kind === 'model') update.add(-1, start)
+          if (kind === 'model') update.add(-1, commonModel)
           const sent = await compressor.compress(
             update.scale(weight).add(1, residual),
             context.step,
           )
           const mean = await context.averageMessage(sent, { kind })
-          // If the round is interrupted, the progress stays in the model, and must not be in the
+          // The residual changes only after the exchange has succeeded. After an interrupted
+          // exchange, the update is still in the model, and would count twice if it were in the
           // residual too.
-          if (context.participation?.own !== false) residual.set(update).addMessage(-1, sent)
-          if (kind === 'model') vector.set(start)
+          if (context.participation?.includesThisWorker !== false)
+            residual.set(update).addMessage(-1, sent)
+          if (kind === 'model') vector.set(commonModel)
           else vector.zero()
           vector.addMessage(1, mean)
         }
         hasAveraged = true
       }
       await algorithm.step({ ...context, average })
-      if (hasAveraged) start.set(algorithm.model)
+      if (hasAveraged) commonModel.set(algorithm.model)
     },
     async onRosterChange(context) {
       await context.makeCommon({ model: algorithm.model })
       await algorithm.onRosterChange(context)
-      start.set(algorithm.model)
+      commonModel.set(algorithm.model)
     },
   }
 }
@@ -115,8 +117,12 @@ function withCompressedDownlink(
   // kind.
   const kinds = memory.value<VectorKind[]>('kinds of the downlink', [])
   const toResidualName = (kind: VectorKind) => `downlink residual of ${kind}`
-  const answer = async (mean: Message, step: number, messageKind: VectorKind = 'residual') => {
-    // Checkpoints have the residual of models under this name.
+  const compressMean = async (
+    mean: Message,
+    step: number,
+    messageKind: VectorKind = 'residual',
+  ) => {
+    // Stored checkpoints keep the residual of models under the kind `residual`.
     const kind = messageKind === 'model' ? 'residual' : messageKind
     if (!kinds.value.includes(kind)) kinds.value = [...kinds.value, kind]
     const residual: Vector =
@@ -133,11 +139,11 @@ function withCompressedDownlink(
         averageMessage: (message, options) =>
           context.averageMessage(message, {
             ...options,
-            answer: (mean) => answer(mean, context.step, options?.kind),
+            answer: (mean) => compressMean(mean, context.step, options?.kind),
           }),
       }),
-    // The server may be another worker now, and the algorithm restores what all have in common
-    // without these residuals.
+    // After workers have joined or left, another worker may be the server. The residuals are
+    // dropped, because the algorithm restores the common state without them.
     onRosterChange(context) {
       for (const kind of kinds.value) memory.deleteVector(toResidualName(kind))
       return algorithm.onRosterChange(context)

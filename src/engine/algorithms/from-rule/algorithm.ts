@@ -13,7 +13,7 @@ import type {
   Algorithm,
   AlgorithmParts,
   ExchangedVectors,
-  SettlingContext,
+  RosterChangeContext,
   StepContext,
 } from '../types.ts'
 
@@ -36,66 +36,72 @@ export function createRuleAlgorithm(
       ? model
       : memory.vector(toMemoryName(slot), beginsAsModel(slot) ? model : undefined),
   )
-  while (vectors.length < program.vectors) vectors.push(memory.scratch())
+  while (vectors.length < program.vectorCount) vectors.push(memory.scratch())
   const messages: Message[] = []
   /**
-   * The learning rate of the last step, and the sum of the rates in this round with their number.
+   * `before` is the learning rate of the last step. `sum` and `steps` give the mean rate of the
+   * current round.
    */
   const rates = memory.value('learning rates', { before: null as number | null, sum: 0, steps: 0 })
 
   /** Runs an operation, and returns the gradient that later operations of the step see. */
   async function runOperation(
     operation: Operation,
-    moment: StepScalars,
+    scalars: StepScalars,
     context: StepContext,
     gradient: Vector | null,
   ): Promise<Vector | null> {
     const resolveVector = (source: Source) =>
-      source.in === 'vector' ? vectors[source.at] : (gradient as Vector)
+      source.storage === 'vector' ? vectors[source.index] : (gradient as Vector)
     switch (operation.kind) {
       case 'gradient':
-        return context.gradient(vectors[operation.at])
+        return context.gradient(vectors[operation.index])
       case 'combine': {
         const vector = vectors[operation.into]
         let { terms } = operation
-        if (operation.own !== undefined) {
-          const ownFactor = evaluateFactor(operation.own, moment)
+        if (operation.selfFactor !== undefined) {
+          const ownFactor = evaluateFactor(operation.selfFactor, scalars)
           if (ownFactor !== 1) vector.scale(ownFactor)
         } else {
-          const copiedTerm = terms.find(({ factor, of }) => factor === 1 && of.in !== 'message')
-          if (copiedTerm) vector.set(resolveVector(copiedTerm.of))
+          const copiedTerm = terms.find(
+            ({ factor, operand }) => factor === 1 && operand.storage !== 'message',
+          )
+          if (copiedTerm) vector.set(resolveVector(copiedTerm.operand))
           else vector.zero()
           terms = terms.filter((term) => term !== copiedTerm)
         }
-        for (const { factor, of } of terms)
-          if (of.in === 'message')
-            vector.addMessage(evaluateFactor(factor, moment), messages[of.at])
-          else vector.add(evaluateFactor(factor, moment), resolveVector(of))
+        for (const { factor, operand } of terms)
+          if (operand.storage === 'message')
+            vector.addMessage(evaluateFactor(factor, scalars), messages[operand.index])
+          else vector.add(evaluateFactor(factor, scalars), resolveVector(operand))
         return gradient
       }
       case 'compress':
-        messages[operation.into] = await compressor.compress(vectors[operation.of], context.step)
+        messages[operation.into] = await compressor.compress(
+          vectors[operation.operand],
+          context.step,
+        )
         return gradient
       case 'exchange': {
-        const { how, vectors: sent, model, messages: transfers } = operation
-        const extraIndices = sent.filter((at) => at !== model)
+        const { method, vectors: sentIndices, model, messages: transfers } = operation
+        const extraIndices = sentIndices.filter((index) => index !== model)
         const exchanged: ExchangedVectors = Object.fromEntries(
-          extraIndices.map((at, i) => [EXTRA_KINDS[i], vectors[at]]),
+          extraIndices.map((index, i) => [EXTRA_KINDS[i], vectors[index]]),
         )
         if (model !== null) exchanged.model = vectors[model]
-        if (sent.length > 0)
-          await (how === 'mix' ? context.mix(exchanged) : context.average(exchanged))
-        if (how === 'mix' && transfers.length > 0) {
+        if (sentIndices.length > 0)
+          await (method === 'mix' ? context.mix(exchanged) : context.average(exchanged))
+        if (method === 'mix' && transfers.length > 0) {
           const mixed = await context.mixMessages(
-            transfers.map(({ of }) => messages[of]),
+            transfers.map(({ operand }) => messages[operand]),
             transfers.map(() => 'residual'),
           )
           transfers.forEach(({ into }, i) => {
             messages[into] = mixed[i]
           })
         } else
-          for (const { of, into, overSenders } of transfers)
-            messages[into] = await context.averageMessage(messages[of], {
+          for (const { operand, into, overSenders } of transfers)
+            messages[into] = await context.averageMessage(messages[operand], {
               overSenders,
               kind: 'residual',
             })
@@ -110,7 +116,7 @@ export function createRuleAlgorithm(
       const eta = context.learningRate
       const { before, sum, steps } = rates.value
       rates.value = { before: eta, sum: sum + eta, steps: steps + 1 }
-      const moment: StepScalars = {
+      const scalars: StepScalars = {
         eta,
         etaBefore: before ?? eta,
         etaMean: rates.value.sum / rates.value.steps,
@@ -118,19 +124,19 @@ export function createRuleAlgorithm(
       }
       let gradient: Vector | null = null
       for (const operation of program.step)
-        gradient = await runOperation(operation, moment, context, gradient)
+        gradient = await runOperation(operation, scalars, context, gradient)
       if ((context.step + 1) % stepsPerRound !== 0) return
-      for (const operation of program.round) await runOperation(operation, moment, context, null)
+      for (const operation of program.round) await runOperation(operation, scalars, context, null)
       rates.value = { before: eta, sum: 0, steps: 0 }
     },
     // A rule's vectors may have to sum to zero over the workers, or to be the same on all of them.
     // Resetting them to zero satisfies both.
-    async onRosterChange(context: SettlingContext) {
+    async onRosterChange(context: RosterChangeContext) {
       if (needsCommonModel(program)) await context.makeCommon({ model })
-      slots.forEach((slot, at) => {
+      slots.forEach((slot, index) => {
         if (slot === MODEL_SLOT) return
-        if (beginsAsModel(slot)) vectors[at].set(model)
-        else vectors[at].zero()
+        if (beginsAsModel(slot)) vectors[index].set(model)
+        else vectors[index].zero()
       })
       rates.value = { before: null, sum: 0, steps: 0 }
     },
@@ -147,7 +153,8 @@ const listExchanges = ({ step, round }: Program) =>
 export const needsCommonModel = (program: Program): boolean => {
   const exchanges = listExchanges(program)
   return (
-    exchanges.some(({ how }) => how === 'average') && exchanges.every(({ model }) => model === null)
+    exchanges.some(({ method }) => method === 'average') &&
+    exchanges.every(({ model }) => model === null)
   )
 }
 
@@ -156,7 +163,7 @@ export const needsCommonModel = (program: Program): boolean => {
  * round.
  */
 export function countSent(program: Program): {
-  how: 'mix' | 'average' | null
+  method: 'mix' | 'average' | null
   step: SentCounts
   round: SentCounts
 } {
@@ -170,7 +177,7 @@ export function countSent(program: Program): {
     }
   }
   return {
-    how: listExchanges(program)[0]?.how ?? null,
+    method: listExchanges(program)[0]?.method ?? null,
     step: count(program.step),
     round: count(program.round),
   }

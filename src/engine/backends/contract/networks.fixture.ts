@@ -80,7 +80,7 @@ export function describeNetworksContract({ name: target }: Target, networks: 'al
     // After the gradient above, the running statistics are no longer the plain ones of the start.
     const frozen = runner.space.zeros()
     const gradientIn = async (mode: Batch['mode']) => {
-      if (model.normalizes) await runner.gradient(x, { ...batch, mode }, frozen)
+      if (model.batchNormScope) await runner.gradient(x, { ...batch, mode }, frozen)
       return frozen.read()
     }
     const results = {
@@ -127,7 +127,7 @@ export function describeNetworksContract({ name: target }: Target, networks: 'al
       expectClose(part(mine.gradient), part(its.gradient), `gradient of ${name}`, {
         tolerance: TOLERANCE,
       })
-      if (model.normalizes)
+      if (model.batchNormScope)
         expectClose(
           part(mine.foldedGradient),
           part(its.frozenGradient),
@@ -135,7 +135,7 @@ export function describeNetworksContract({ name: target }: Target, networks: 'al
           { tolerance: TOLERANCE },
         )
     }
-    if (model.normalizes)
+    if (model.batchNormScope)
       expectClose(mine.frozenGradient, its.frozenGradient, 'gradient with frozen statistics', {
         tolerance: TOLERANCE,
       })

@@ -68,7 +68,7 @@ export const createFloat64Products =
  */
 export const createInt16NewtonSchulz =
   (heap: Heap): NewtonSchulz =>
-  (values, { rows, columns }, { coefficients: [a, b, c], iterations, before, after }) => {
+  (values, { rows, columns }, { coefficients: [a, b, c], iterations, inputScale, outputScale }) => {
     const [shortSide, longSide] = [Math.min(rows, columns), Math.max(rows, columns)]
     if (rows % 16 !== 0 || columns % 16 !== 0) return false
     const { int16Multiply, int16Scratch, scale, addScaled } = heap.kernels
@@ -81,7 +81,7 @@ export const createInt16NewtonSchulz =
     const isWide = rows === shortSide
     heap.floats(x, size).set(values)
     // In two steps, because the inverse of a tiny norm is beyond float32.
-    for (let half = 0; half < 2; half++) scale(x, Math.sqrt(before), size)
+    for (let half = 0; half < 2; half++) scale(x, Math.sqrt(inputScale), size)
     for (let i = 1; i <= iterations; i++) {
       int16Multiply(x, !isWide, x, isWide, gram, shortSide, longSide, shortSide, 0, 0, scratch)
       int16Multiply(
@@ -112,7 +112,7 @@ export const createInt16NewtonSchulz =
         columns,
         scratch,
       )
-      scale(next, i === iterations ? a * after : a, size)
+      scale(next, i === iterations ? a * outputScale : a, size)
       ;[x, next] = [next, x]
     }
     values.set(heap.floats(x, size))

@@ -133,7 +133,12 @@ async function computeGradientInParts(
   const count = countExamples(model, batch)
   const parts = splitForGradient(model, count, batch.mode !== undefined)
   if (parts.length === 1)
-    return computer.computeGradient(parameters, batch, sum.address, model.normalizes ? helpers : [])
+    return computer.computeGradient(
+      parameters,
+      batch,
+      sum.address,
+      model.batchNormScope ? helpers : [],
+    )
   const resultsPerExample = RESULTS_PER_PREDICTION * model.positions
   const results = new Float32Array(resultsPerExample * count)
   const stateBefore = computer.state?.copy() ?? null

@@ -13,14 +13,14 @@ type BatchNorm = Extract<Layer, { op: 'batch-norm' }>
 export function batchNorm(x: tf.Tensor4D, layer: BatchNorm, context: LayerContext): tf.Tensor4D {
   const scale = context.parameter(layer.scale) as tf.Tensor1D
   const bias = context.parameter(layer.bias) as tf.Tensor1D
-  if (context.mode !== 'training' || layer.follow === 0) {
+  if (context.mode !== 'training' || layer.momentum === 0) {
     const invStd = tf.rsqrt(tf.add(context.state(layer.variance), layer.epsilon))
     return tf.add(tf.mul(tf.sub(x, context.state(layer.mean)), tf.mul(scale, invStd)), bias)
   }
   const updateRunning = (slot: StateSlot, values: tf.Tensor) =>
     context.replaceState(
       slot,
-      tf.add(tf.mul(context.state(slot), 1 - layer.follow), tf.mul(values, layer.follow)),
+      tf.add(tf.mul(context.state(slot), 1 - layer.momentum), tf.mul(values, layer.momentum)),
     )
   return normalizeBatch(x, scale, bias, layer.epsilon, (mean, variance) => {
     const count = x.shape[0] * x.shape[1] * x.shape[2]

@@ -93,7 +93,7 @@ const chosen = String(import.meta.env.VITE_MUTATE ?? 'cnn-tiny:large').split(','
 describe.each(chosen)('the self-test of %s', (name) => {
   const [model, variant] = name.split(':') as [ModelName, keyof typeof variants]
   const plans: [Purpose, Mode?][] = [['gradient'], ['evaluation']]
-  if (buildModel(model, shapes10.manifest).normalizes)
+  if (buildModel(model, shapes10.manifest).batchNormScope)
     plans.push(['gradient', 'frozen'], ['gradient', 'folded'])
 
   it.for(plans)(

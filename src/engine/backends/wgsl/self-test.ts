@@ -185,7 +185,7 @@ async function createTrial(
     distinctExamples,
     batch,
   }
-  if (!model.normalizes || learnsStatistics(testedPlan)) return trial
+  if (!model.batchNormScope || learnsStatistics(testedPlan)) return trial
   // With running statistics that do not fit the weights, activations would grow from layer to
   // layer.
   const { statistics } = await computeOnCpu(
@@ -240,7 +240,9 @@ async function computeOnGpu(
     const [results, values, stateAfter] = await Promise.all([
       purpose === 'logits' ? null : recordResultsRead(commands, compiled, batch, network).read(),
       purpose === 'gradient' ? read('gradient', model.size) : read(logits, logits.size),
-      model.normalizes && learnsStatistics(testedPlan) ? read('state', model.stateSize) : undefined,
+      model.batchNormScope && learnsStatistics(testedPlan)
+        ? read('state', model.stateSize)
+        : undefined,
     ])
     if (!results) return { logits: values }
     const { lossSum, ...predictionResults } = parseResults(new Float32Array(results))

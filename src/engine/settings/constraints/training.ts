@@ -84,7 +84,7 @@ export const trainingConstraints: Constraint[] = [
     const model = tryBuildOwnLayers(run)
     if (typeof model === 'string') return model
     return (
-      model?.normalizes &&
+      model?.batchNormScope &&
       findDifferentialPrivacy(run) &&
       'allowed with differential privacy: no batch-norm, which mixes the images of a batch'
     )
@@ -312,7 +312,7 @@ function tryBuildOwnLayers(run: RunConfig): Model | string | null {
 }
 
 export const hasOwnLayersWithoutBatchNorm = (run: RunConfig): boolean =>
-  run.model === 'own-layers' && !(tryBuildOwnLayers(run) as Model).normalizes
+  run.model === 'own-layers' && !(tryBuildOwnLayers(run) as Model).batchNormScope
 
 /** Returns the function's result, or the message of the `LabError` that it throws. */
 function catchLabError<T>(compute: () => T): T | string {
@@ -340,7 +340,7 @@ function explainInvalidTensorGroup(group: Group, run: RunConfig): string | null 
   if (typeof otherTensors === 'string') return null
   const tensorInBoth = [...tensors].find((name) => otherTensors.has(name))
   if (tensorInBoth) return `${tensorInBoth} cannot be both personal and frozen`
-  const { fixed: frozenByImport = [] } = model
+  const { alwaysFrozen: frozenByImport = [] } = model
   if (group === 'personal' && [...tensors].every((name) => frozenByImport.includes(name)))
     return 'the imported model freezes all of these tensors'
   return new Set([...tensors, ...otherTensors, ...frozenByImport]).size < model.parameters.length

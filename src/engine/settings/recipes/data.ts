@@ -37,7 +37,7 @@ const createDatasetLayer = (values: object, omissionNote?: string): SettingsLaye
 
 export function suggestForData(input: StageInput): StageLayers {
   const { run, data, layerValues, versionRules } = input
-  const dataset = data ? modalities[data.modality].user.dataset : run.dataset
+  const dataset = data ? modalities[data.modality].userData.dataset : run.dataset
   const layers: StageLayers = []
   const [defaultModel] = listModelsForData({ ...run, dataset })
   if (defaultModel !== run.model) layers.push(createDatasetLayer({ model: defaultModel }))
@@ -103,7 +103,8 @@ function suggestForTables(
   const smallestShardRows = Math.min(data.minRows, layout.rows / workers)
   const replacesAlgorithm = versionRules.replacesTableAlgorithm && 'algorithm.id' in layerValues
   const hasChosenPrivacy = 'privacy.id' in layerValues || 'secureAggregation' in layerValues
-  const usesSecureAggregation = data.canMask && privacy?.id === 'masks' && !hasChosenPrivacy
+  const usesSecureAggregation =
+    data.supportsSecureAggregation && privacy?.id === 'masks' && !hasChosenPrivacy
   return [
     usesSecureAggregation &&
       createDatasetLayer({ secureAggregation: true }, NO_SECURE_AGGREGATION_NOTE),

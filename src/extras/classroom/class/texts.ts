@@ -107,4 +107,4 @@ export const classTexts = {
   movedOut: (name: string) => `${name} sits out the next run.`,
 } as const
 
-const getExampleNoun = (dataset: unknown) => getDataNouns(dataset).forPupils
+const getExampleNoun = (dataset: unknown) => getDataNouns(dataset).examplesForPupils

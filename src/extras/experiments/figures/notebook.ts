@@ -72,7 +72,7 @@ function buildNotebook(
     ),
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
-  const { averaged: scoreColumn, factor } = scores[getTask(runs[0].config)]
+  const { averagedModelField: scoreColumn, factor } = scores[getTask(runs[0].config)]
   const { figure } = buildMethodFigure(methods, 'steps')
   const cells = [
     markdownCell(

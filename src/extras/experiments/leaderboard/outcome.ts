@@ -122,7 +122,7 @@ export function listRecordObstacles({ summary, from }: FinishedRun): ConfigIssue
 const buildRunModel = (config: RunConfig) =>
   buildTrainedModel({ ...config, ...dataShapeOf(config) })
 const isCalibrated = (config: RunConfig) =>
-  config.calibrationImages > 0 && buildRunModel(config).normalizes !== undefined
+  config.calibrationImages > 0 && buildRunModel(config).batchNormScope !== undefined
 
 function countRecordImages(config: RunConfig): number {
   const { steps, batchSize, workers } = config

@@ -60,7 +60,7 @@ const isField = (name: string) => isChoosablePath(toSettingPath(name)) || isRule
 const isKnown = (name: string) => isField(name) || SECTION_NAMES.includes(name)
 const namesUserData = (typed: string) =>
   Object.values(modalities).some(
-    ({ user }) => typed === user.dataset || typed.startsWith(user.prefix),
+    ({ userData: user }) => typed === user.dataset || typed.startsWith(user.pathPrefix),
   )
 const isTableFlag = (name: string) => tableFlagNames.some((word) => word === name)
 

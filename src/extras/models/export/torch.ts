@@ -136,7 +136,7 @@ function toPythonLayer(
         running_mean: exportTensor(layer.mean),
         running_var: exportTensor(layer.variance),
       }
-      const momentum = layer.follow
+      const momentum = layer.momentum
       return {
         submodule: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${momentum})`,
         call,

@@ -44,7 +44,7 @@ export function toUserDataFiles(files: UserFiles): UserDataFiles {
     describeTrainedModel: (trained: TrainedModel) => files.describeModel?.(trained, prepared),
   })
   return {
-    dataset: modalities[source.modality].user.dataset,
+    dataset: modalities[source.modality].userData.dataset,
     get notes() {
       return source.notes
     },
@@ -52,7 +52,7 @@ export function toUserDataFiles(files: UserFiles): UserDataFiles {
       const resolveOptions = {
         ...options,
         data: source,
-        found: { ...files.derivedSettings, ...options.found },
+        found: { ...files.derivedSettings, ...options.detectedValues },
       }
       const prepared = await planWithFlags(flags, resolveOptions, (settings, options) =>
         prepareUserDataRun(source, settings, options),

@@ -23,7 +23,10 @@ import {
 } from '../../../engine/index.ts'
 import { findFirstCopies } from './duplicates.ts'
 
-/** The share is below a half, so that the only example of a class stays in the training set. */
+/**
+ * The largest share of a validation set. It is below a half, so that the only example of a class
+ * stays in the training set.
+ */
 const MAX_HELD_OUT_SHARE = 0.49
 
 type SplitSettings = InputSettings &
@@ -46,17 +49,18 @@ export function chooseHeldOutPositions(
   const { labels, isTest } = examples
   if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
   const { length } = labels
-  const maxCount = getModality(config).user.settings.includes('testImages')
+  const maxCount = getModality(config).userData.settings.includes('testImages')
     ? config.testImages / config.workers
     : length
   const share = Math.min(targetShare, maxCount / length)
   const counts = countExamplesByClass(labels, classNames.length)
   const quotas = counts.map((count) => Math.round(count * share))
-  // With only one or two examples of every class, a fifth rounds to none.
+  // With only one or two examples of every class, all quotas round to 0. The largest class then
+  // gives one.
   if (!quotas.some((count) => count > 0)) quotas[counts.indexOf(Math.max(...counts))] = 1
   // The held-out rows of a table do not depend on the rank, so that its owner can compare models
   // from different runs on them.
-  const order = shuffle(
+  const shuffledPositions = shuffle(
     [...labels.keys()],
     randomStream(config.seed, 'set aside', layout ? 0 : rank),
   )
@@ -64,13 +68,13 @@ export function chooseHeldOutPositions(
     ? findFirstCopies(examples, layout)
     : null
   const groupedPositions = firstCopyPositions
-    ? takeDuplicateGroups(order, labels, firstCopyPositions, [...quotas], counts)
+    ? takeDuplicateGroups(shuffledPositions, labels, firstCopyPositions, [...quotas], counts)
     : []
   // If whole groups of duplicates cannot fill half of the quotas, duplicates are split after all.
   return new Set(
     2 * groupedPositions.length >= sum(quotas)
       ? groupedPositions
-      : order.filter((position) => quotas[labels[position]]-- > 0),
+      : shuffledPositions.filter((position) => quotas[labels[position]]-- > 0),
   )
 }
 
@@ -80,18 +84,18 @@ export function chooseHeldOutPositions(
  * @param quotas the number of examples still to take from each class; changed in place
  */
 function takeDuplicateGroups(
-  order: readonly number[],
+  shuffledPositions: readonly number[],
   labels: Uint8Array,
   firstCopyPositions: Int32Array,
   quotas: number[],
   remainingCounts: number[],
 ): number[] {
-  const groupSizes = new Uint32Array(order.length)
-  const isTaken = new Uint8Array(order.length)
+  const groupSizes = new Uint32Array(shuffledPositions.length)
+  const isTaken = new Uint8Array(shuffledPositions.length)
   // A group may exceed the quota only by this much, or it would make up most of the test set.
   const maxExcess = quotas.map((count) => Math.max(count, MIN_EXAMPLES))
-  for (const first of firstCopyPositions) groupSizes[first]++
-  for (const position of order) {
+  for (const firstCopy of firstCopyPositions) groupSizes[firstCopy]++
+  for (const position of shuffledPositions) {
     const [label, size] = [labels[position], groupSizes[position]]
     if (
       size === 0 ||
@@ -104,7 +108,7 @@ function takeDuplicateGroups(
     quotas[label] -= size
     remainingCounts[label] -= size
   }
-  return order.filter((position) => isTaken[firstCopyPositions[position]])
+  return shuffledPositions.filter((position) => isTaken[firstCopyPositions[position]])
 }
 
 /**

@@ -130,8 +130,8 @@ export class TableSums {
    */
   setTable(table: Table | null): void {
     const outline = table && getTableOutline(table)
-    const otherTables = [...this.coordinator.getState().tabs].flatMap(([id, about]) =>
-      id === this.room.selfId ? [] : (about.table ?? []),
+    const otherTables = [...this.coordinator.getState().tabs].flatMap(([id, presence]) =>
+      id === this.room.selfId ? [] : (presence.table ?? []),
     )
     const isTooLong =
       outline !== null && JSON.stringify([outline, otherTables]).length > MAX_CHARACTERS
@@ -144,17 +144,17 @@ export class TableSums {
   }
 
   get tables(): RoomTables {
-    const { tabs: aboutByTab, assignment, columns } = this.coordinator.getState()
+    const { tabs: presenceByTab, assignment, columns } = this.coordinator.getState()
     const tableTabs = listTrainingTabs(this.room.getState().tabs, assignment).flatMap(
       ({ id, name }) => {
-        const about = aboutByTab.get(id)
-        // A tab that simulates would be left out of the run, but its own screen still shows its
-        // table.
-        const isAway =
-          !about?.table ||
-          declinesRun(about, modalities.tabular.user.dataset) ||
-          (about.busy && id !== this.room.selfId)
-        return isAway || !about.table ? [] : [{ id, name, ...about.table }]
+        const presence = presenceByTab.get(id)
+        // A tab is busy while it simulates, and would be left out of the run. This tab still lists
+        // its own table then, so that its screen shows it.
+        const isExcluded =
+          !presence?.table ||
+          declinesRun(presence, modalities.tabular.userData.dataset) ||
+          (presence.busy && id !== this.room.selfId)
+        return isExcluded || !presence.table ? [] : [{ id, name, ...presence.table }]
       },
     )
     const hasChosenLabel =
@@ -172,7 +172,7 @@ export class TableSums {
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
-  agree(): Promise<TableLayout> {
+  agreeOnLayout(): Promise<TableLayout> {
     return this.withAgreedLayout((layout) => layout)
   }
 
@@ -183,26 +183,26 @@ export class TableSums {
    */
   configure(settings: object, options?: ResolveOptions): ReturnType<typeof configureUserDataRun> {
     const { tabs, match, isMasked } = this.tables
-    const rows = match?.members.map((position) => tabs[position].outline.rows) ?? []
-    return this.withAgreedLayout((layout, about) => {
+    const rowCounts = match?.members.map((position) => tabs[position].outline.rows) ?? []
+    return this.withAgreedLayout((layout, requestHash) => {
       const facts = {
         modality: 'tabular',
         layout,
-        ownerCount: rows.length,
-        minRows: Math.min(...rows),
+        ownerCount: rowCounts.length,
+        minRows: Math.min(...rowCounts),
         canMask: isMasked,
       } as const
       return configureUserDataRun(facts, settings, options, ({ table, seed }) =>
-        this.requestSums({ about, validation: { table, seed } }),
+        this.requestSums({ about: requestHash, validation: { table, seed } }),
       )
     })
   }
 
   private async withAgreedLayout<Result>(
-    continueWith: (layout: TableLayout, about: string) => Result | Promise<Result>,
+    continueWith: (layout: TableLayout, requestHash: string) => Result | Promise<Result>,
   ): Promise<Result> {
     const { selfId } = this.room
-    const { selection, about, problem } = this.deriveRequest(selfId)
+    const { selection, about: requestHash, problem } = this.deriveRequest(selfId)
     if (!selection)
       throw new RunRefused(
         problem ??
@@ -216,9 +216,9 @@ export class TableSums {
         'The tabs are already agreeing on their columns. A run begins in a moment.',
       )
     try {
-      const layout = buildTableLayout(selection, await this.requestSums({ about }))
+      const layout = buildTableLayout(selection, await this.requestSums({ about: requestHash }))
       if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(TOO_LONG_MESSAGE)
-      return await continueWith(layout, about)
+      return await continueWith(layout, requestHash)
     } finally {
       this.coordinator.updateAbout({ asksSums: null })
     }
@@ -226,7 +226,7 @@ export class TableSums {
 
   private async requestSums(request: Omit<SumsRequest, 'id'>): Promise<bigint[]> {
     const id = bytesToHex(randomBytes(8))
-    let stop = () => {}
+    let stopWaiting = () => {}
     try {
       return await new Promise<bigint[]>((resolve, reject) => {
         const refuse = (reason: string) => reject(new RunRefused(reason))
@@ -240,20 +240,20 @@ export class TableSums {
               refuse(`The sums were lost: ${getErrorMessage(error)}.`),
             )
         })
-        stop = () => {
+        stopWaiting = () => {
           clearTimeout(timer)
           unsubscribe()
         }
         this.coordinator.updateAbout({ asksSums: { id, ...request } })
       })
     } finally {
-      stop()
+      stopWaiting()
     }
   }
 
   /**
-   * The tab that requests sums. If several do at once, the first one proceeds, and its run ends the
-   * wait of the others.
+   * The tab that requests sums. If several do at once, the first one proceeds, and the requests of
+   * the others are refused once its run starts.
    */
   get requester(): PeerId | undefined {
     return [...this.coordinator.getState().tabs].find(
@@ -280,10 +280,10 @@ export class TableSums {
     const owners = match?.members.map((position) => tabs[position].id) ?? []
     const members = [...new Set([...owners, requester])]
     const { selection = null, problem = null } = match ?? {}
-    const about = bytesToHex(
+    const requestHash = bytesToHex(
       sha256(new TextEncoder().encode(JSON.stringify([members, selection, isMasked]))),
     )
-    return { owners, members, selection, problem, isMasked, about }
+    return { owners, members, selection, problem, isMasked, about: requestHash }
   }
 
   /** Starts or ends this tab's part in a round when the room's state changes. */
@@ -294,7 +294,8 @@ export class TableSums {
     if (this.round && this.round.id !== request?.id) {
       this.round.close()
       this.round = null
-      // If a run has started, it has set its own partners by now.
+      // Partners are the tabs to which this one keeps channels open. If a run has started, the run
+      // has set its own partners by now.
       if (!hasRun && !request) this.room.setPartners([])
     }
     if (requester && request && !this.round) {
@@ -313,14 +314,14 @@ export class TableSums {
     { owners, members, selection, isMasked }: ReturnType<TableSums['deriveRequest']>,
   ): void {
     const { room, table } = this
-    const self = room.selfId
-    if (!selection || (owners.includes(self) && !table)) return
+    const selfId = room.selfId
+    if (!selection || (owners.includes(selfId) && !table)) return
     const ownTable =
-      table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
+      table && owners.includes(selfId) ? table : { name: '', rows: 0, columns: [], notes: [] }
     const contribution = validation
-      ? crossValidateOwnTable(ownTable, validation, owners.indexOf(self))
+      ? crossValidateOwnTable(ownTable, validation, owners.indexOf(selfId))
       : computeTableSums(ownTable, selection)
-    const partners = listGatherPartners(members.indexOf(self), members.length).map(
+    const partners = listGatherPartners(members.indexOf(selfId), members.length).map(
       (rank) => members[rank],
     )
     let receive: SumsRound['receive'] = null
@@ -338,7 +339,7 @@ export class TableSums {
     }
     const exchange = new Exchange({
       run: id,
-      self,
+      self: selfId,
       roster: { number: 1, members },
       transport: {
         send(to, frame) {
@@ -400,10 +401,10 @@ export class TableSums {
 
 async function crossValidateOwnTable(
   ownTable: Table,
-  { table, seed }: NonNullable<SumsRequest['validation']>,
+  { table: layoutJson, seed }: NonNullable<SumsRequest['validation']>,
   rank: number,
 ): Promise<bigint[]> {
-  const layout = parseTableLayout(table)
+  const layout = parseTableLayout(layoutJson)
   if (
     !layout ||
     !shouldCrossValidate(layout) ||
