@@ -218,25 +218,20 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): UserDa
     }
   }
   const tables = parts.flatMap((part) => ('table' in part ? [part.table] : []))
-  const {
-    selection: wanted,
-    problem,
-    exclusionNotes,
-    leftOut,
-  } = matchTables(
+  const { selection, problem, exclusionNotes, leftOut } = matchTables(
     tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     firstPart.choice,
   )
   // Parts that do not go together are a mistake of the program.
-  const incompatibleTable = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
+  const incompatibleTable = leftOut.find(({ cause }) => cause === 'lacking' || cause === 'differs')
   const message =
-    (wanted ? exclusionNotes[0] : problem) ??
+    (selection ? exclusionNotes[0] : problem) ??
     (incompatibleTable && `“${incompatibleTable.name}” ${incompatibleTable.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
   return {
     ...createTableSource(tables, firstPart.choice, {
       areOwned: areShards,
-      controls: libraryOptionNames,
+      optionNames: libraryOptionNames,
     }),
     load,
   }

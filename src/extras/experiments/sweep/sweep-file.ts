@@ -57,7 +57,7 @@ export interface SweepFile {
 }
 
 export interface SweepData {
-  options: Pick<ResolveOptions, 'data' | 'found'>
+  options: Pick<ResolveOptions, 'data' | 'detectedValues'>
   /**
    * Returns a run's key, which changes with the examples: its settings alone do not say what is in
    * a file.

@@ -36,25 +36,25 @@ export function toCaseResult(id: string, measures: ErrorMeasure[]): CaseResult {
 
 /** Returns ||a - b|| / ||b||. */
 export function computeRelativeL2Error(a: ArrayLike<number>, b: ArrayLike<number>): number {
-  let difference = 0
-  let norm = 0
+  let squaredDifference = 0
+  let squaredNorm = 0
   for (let i = 0; i < b.length; i++) {
-    difference += (a[i] - b[i]) * (a[i] - b[i])
-    norm += b[i] * b[i]
+    squaredDifference += (a[i] - b[i]) * (a[i] - b[i])
+    squaredNorm += b[i] * b[i]
   }
-  return Math.sqrt(difference / norm)
+  return Math.sqrt(squaredDifference / squaredNorm)
 }
 
 /** Returns max |a - b| / max |b|. */
 export function computeRelativeMaxError(a: ArrayLike<number>, b: ArrayLike<number>): number {
-  let difference = 0
-  let largest = 0
+  let maxDifference = 0
+  let maxMagnitude = 0
   for (let i = 0; i < b.length; i++) {
-    // Math.max returns NaN if one value is NaN, as needed here.
-    difference = Math.max(difference, Math.abs(a[i] - b[i]))
-    largest = Math.max(largest, Math.abs(b[i]))
+    // Math.max passes a NaN on, so that a case with one fails.
+    maxDifference = Math.max(maxDifference, Math.abs(a[i] - b[i]))
+    maxMagnitude = Math.max(maxMagnitude, Math.abs(b[i]))
   }
-  return difference / largest
+  return maxDifference / maxMagnitude
 }
 
 /**

@@ -38,7 +38,7 @@ interface CaseContext {
   model: Model
   backend: Backend
   runner: ModelRunner
-  /** Vectors for weights and gradient. */
+  /** `x` holds the weights, and `g` the gradient. */
   x: Vector
   g: Vector
   batch: Batch
@@ -157,7 +157,10 @@ function findLayoutMismatch(model: Model, manifest: ModelCaseManifest): string |
     : `parameter ${index} is ${describeParameter(model.parameters[index])}, the case has ${describeParameter(manifest.parameters[index])}`
 }
 
-/** Compares intermediate results. Each is the output of a model that ends there. */
+/**
+ * Compares the norm and the mean of intermediate activations. Each activation is computed by a copy
+ * of the model that is cut off after its node.
+ */
 async function compareActivations(
   { model, backend, x, batch }: CaseContext,
   { activations, tolerance }: ModelCaseManifest,
@@ -222,7 +225,7 @@ async function compareRunningStatistics(
   if (!runner.state) return []
   const { runningStats, evalLogits = [], tolerance } = manifest
   const values = await runner.state.read()
-  const compare = (name: string, expected: number[], limit: number): ErrorMeasure => {
+  const compare = (name: string, expected: number[], maxError: number): ErrorMeasure => {
     const { offset, size } = model.state.find((slot) => slot.name === name) ?? {
       offset: 0,
       size: 0,
@@ -230,7 +233,7 @@ async function compareRunningStatistics(
     return {
       name: `running ${name}`,
       error: computeRelativeL2Error(values.subarray(offset, offset + size), expected),
-      tolerance: limit,
+      tolerance: maxError,
     }
   }
   return [
@@ -258,7 +261,7 @@ async function compareSgdLosses(
   losses: number[],
   tolerances: number[],
 ): Promise<ErrorMeasure[]> {
-  const m = runner.space.zeros()
+  const momentumBuffer = runner.space.zeros()
   x.write(start.weights)
   g.write(start.gradient)
   const compareLoss = (step: number, loss: number): ErrorMeasure => ({
@@ -268,12 +271,12 @@ async function compareSgdLosses(
   })
   const measures = [compareLoss(0, start.loss)]
   for (let step = 1; step <= steps; step++) {
-    m.scale(momentum).add(1, g).add(weightDecay, x)
-    x.add(-lr, m)
+    momentumBuffer.scale(momentum).add(1, g).add(weightDecay, x)
+    x.add(-lr, momentumBuffer)
     await runner.gradient(x, batch, g)
     measures.push(compareLoss(step, await runner.loss()))
   }
-  m.dispose()
+  momentumBuffer.dispose()
   return measures
 }
 

@@ -48,12 +48,15 @@ const trajectorySchema = z.object({
     mixingPerStep: z.array(matrixSchema).optional(),
   }),
   learningRate: z.array(z.number()),
+  /** For quasi-global momentum: the share of the gossip step that the momentum takes up. */
   pull: z.number().optional(),
   weightDecay: z.number(),
   optimizer: optimizerSchema.optional(),
+  /** The parts of the vector that Muon treats as matrices. */
   innerMatrices: z
     .array(z.object({ offset: z.int().min(0), rows: z.int().min(1), columns: z.int().min(1) }))
     .optional(),
+  /** The number of local steps that each worker takes in a round, by rank. */
   ownSteps: z.array(z.int().min(1)).optional(),
   initial: z.array(z.number()),
   checkpoints: z.array(

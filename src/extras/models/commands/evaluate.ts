@@ -170,7 +170,7 @@ async function loadTestSet(
     })
     const config = { ...baseConfig, ...provenance.split }
     const testClassNames = checkClassNames(config.classNames)
-    const { test, learned: excludedCount } = selectTestExamples(
+    const { test, trainedCount: excludedCount } = selectTestExamples(
       await files.source.load(config),
       provenance,
       config,

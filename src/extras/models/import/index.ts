@@ -4,7 +4,7 @@
  *
  *     const imported = await importOnnx(bytes, { name: 'model.onnx' })
  *     const settings = { dataset: 'cifar10', ...imported.settings }
- *     const { config } = resolve(settings, { found: imported.found })
+ *     const { config } = resolveConfig(settings, { detectedValues: imported.found })
  *     const workers = createWorkersFromModel(imported.buildInitialModel(config), config)
  */
 

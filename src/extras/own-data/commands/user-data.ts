@@ -52,7 +52,7 @@ export function toUserDataFiles(files: UserFiles): UserDataFiles {
       const resolveOptions = {
         ...options,
         data: source,
-        found: { ...files.derivedSettings, ...options.detectedValues },
+        detectedValues: { ...files.derivedSettings, ...options.detectedValues },
       }
       const prepared = await planWithFlags(flags, resolveOptions, (settings, options) =>
         prepareUserDataRun(source, settings, options),

@@ -181,7 +181,7 @@ function buildLabelColumn(
       [fillColumnBuilder(name, presentLabels, describeRow, cellOptions)],
       presentLabels.length,
       ',',
-      { controls: libraryOptionNames },
+      { optionNames: libraryOptionNames },
     )
     if (columns[0].kind === 'number')
       return {

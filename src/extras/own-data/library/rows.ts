@@ -103,7 +103,7 @@ export function buildTableFromRows(
   }
   const { columns, notes } = finishColumns(builders, rows.length, ',', {
     ...cellOptions,
-    controls: libraryOptionNames,
+    optionNames: libraryOptionNames,
   })
   const columnByName = new Map([...typedColumns, ...columns].map((column) => [column.name, column]))
   const parsedColumns = columns.filter(

@@ -10,6 +10,9 @@ import {
   type TableLayout,
 } from '../../../engine/index.ts'
 
+/** The multiplier of the FNV-1a hash. */
+const FNV_PRIME = 0x01000193
+
 /**
  * Returns for each example the position of the first one with the same features and target. Returns
  * null if there are no duplicates, or if a table has so few possible rows that equal ones are
@@ -20,12 +23,13 @@ export function findFirstCopies(
   layout?: TableLayout,
 ): Int32Array | null {
   const { length } = labels
-  const width = images.length / length
-  if (length === 0 || (layout && countPossibleRows(images, width, layout) < length)) return null
+  const bytesPerExample = images.length / length
+  if (length === 0 || (layout && countPossibleRows(images, bytesPerExample, layout) < length))
+    return null
   const rowHashes = fingerprints && new Uint32Array(fingerprints.slice().buffer)
-  const isSame = (a: number, b: number) => {
-    for (let i = 0; i < width; i++)
-      if (images[a * width + i] !== images[b * width + i]) return false
+  const areExamplesEqual = (a: number, b: number) => {
+    for (let i = 0; i < bytesPerExample; i++)
+      if (images[a * bytesPerExample + i] !== images[b * bytesPerExample + i]) return false
     return (
       labels[a] === labels[b] && targets?.[a] === targets?.[b] && rowHashes?.[a] === rowHashes?.[b]
     )
@@ -40,10 +44,11 @@ export function findFirstCopies(
         (rowHashes?.[position] ?? 0) +
         Math.round(2 ** 24 * (targets?.[position] ?? 0)),
     )
-    for (let i = position * width; i < (position + 1) * width; i++)
-      hash = Math.imul(hash ^ images[i], 0x01000193)
+    for (let i = position * bytesPerExample; i < (position + 1) * bytesPerExample; i++)
+      hash = Math.imul(hash ^ images[i], FNV_PRIME)
     let slot = (mixBits(hash) >>> 0) % slots.length
-    while (slots[slot] >= 0 && !isSame(slots[slot], position)) slot = (slot + 1) % slots.length
+    while (slots[slot] >= 0 && !areExamplesEqual(slots[slot], position))
+      slot = (slot + 1) % slots.length
     if (slots[slot] < 0) slots[slot] = position
     else duplicateCount++
     return slots[slot]
@@ -55,16 +60,22 @@ export function findFirstCopies(
  * Returns how many distinct rows the values of the columns allow. If that is fewer than there are
  * rows, equal rows are not duplicates, and future rows will equal them too.
  */
-function countPossibleRows(features: Uint8Array, width: number, { columns }: TableLayout): number {
-  let product = 1
+function countPossibleRows(
+  features: Uint8Array,
+  bytesPerExample: number,
+  { columns }: TableLayout,
+): number {
+  let possibleRowCount = 1
   let columnOffset = 0
   for (const column of columns) {
     const values = new Set<number>()
-    if (product < features.length)
-      for (let offset = columnOffset; offset < features.length; offset += width)
+    // Once the count is this high, it exceeds the number of rows, and further columns need no scan.
+    if (possibleRowCount < features.length)
+      for (let offset = columnOffset; offset < features.length; offset += bytesPerExample)
         values.add(features[offset])
-    product *= column.kind === 'category' ? column.categories.length : Math.max(1, values.size)
+    possibleRowCount *=
+      column.kind === 'category' ? column.categories.length : Math.max(1, values.size)
     columnOffset += countColumnFeatures(column)
   }
-  return product
+  return possibleRowCount
 }

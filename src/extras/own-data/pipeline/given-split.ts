@@ -4,6 +4,9 @@
 
 import { LabError } from '../../../engine/index.ts'
 
+/** A label is one byte. */
+const LABEL_VALUE_COUNT = 256
+
 /** What an example is for. */
 export const EXAMPLE_USE = { train: 0, test: 1, none: 2 } as const
 
@@ -52,7 +55,7 @@ export function findGivenSplit(parts: readonly (string | null)[]): GivenSplit | 
 }
 
 /**
- * Assigns each test example to the worker of its owner. Examples without one are spread in
+ * Assigns each test example to the worker of its owner. Examples without an owner are spread in
  * proportion to the workers' training examples of their class.
  * @param trainPositions the positions of each worker's training examples
  * @returns the positions of each worker's test examples
@@ -69,7 +72,7 @@ export function assignTestExamples(
    * For each class: the rank of each training example, and the test examples that are not assigned
    * yet.
    */
-  const classes = Array.from({ length: 256 }, () => ({
+  const classes = Array.from({ length: LABEL_VALUE_COUNT }, () => ({
     ranks: [] as number[],
     unassigned: [] as number[],
   }))
@@ -78,28 +81,28 @@ export function assignTestExamples(
       classes[labels[position]].ranks.push(rank)
       if (owners) rankOfOwner.set(owners[position], rank)
     }
-  const tests = trainPositions.map((): number[] => [])
+  const testPositions = trainPositions.map((): number[] => [])
   for (const [position, use] of uses.entries()) {
     const rank = rankOfOwner.get(owners?.[position])
     if (use !== EXAMPLE_USE.test) continue
     if (rank === undefined) classes[labels[position]].unassigned.push(position)
-    else tests[rank].push(position)
+    else testPositions[rank].push(position)
   }
   for (const { ranks, unassigned } of classes)
     for (const [i, position] of unassigned.entries()) {
       const proportionalRank = ranks[Math.floor(((i + 0.5) * ranks.length) / unassigned.length)]
       // A class without training examples is assigned round-robin.
-      tests[proportionalRank ?? i % tests.length].push(position)
+      testPositions[proportionalRank ?? i % testPositions.length].push(position)
     }
   // Every worker needs a test example, because each reports an accuracy.
-  for (const emptySet of tests.filter(({ length }) => length === 0)) {
-    const largestSet = tests.reduce((a, b) => (b.length > a.length ? b : a))
+  for (const emptySet of testPositions.filter(({ length }) => length === 0)) {
+    const largestSet = testPositions.reduce((a, b) => (b.length > a.length ? b : a))
     if (largestSet.length < 2)
       throw new LabError(
         'partition',
-        `workers: got ${tests.length}; allowed: at most ${tests.flat().length}, so that each has a test example`,
+        `workers: got ${testPositions.length}; allowed: at most ${testPositions.flat().length}, so that each has a test example`,
       )
     emptySet.push(...largestSet.splice(-1))
   }
-  return tests
+  return testPositions
 }

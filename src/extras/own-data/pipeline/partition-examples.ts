@@ -28,6 +28,8 @@ import { computeExamplesFingerprint } from './fingerprint.ts'
 import { assignTestExamples, EXAMPLE_USE } from './given-split.ts'
 import { chooseHeldOutPositions } from './split.ts'
 
+const MIN_TESTS_PER_WORKER = 1
+
 /** All examples of a data source, in parts such as one for each file or owner. */
 export interface ExamplePool {
   parts: Examples[]
@@ -67,31 +69,32 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
   const allExamples = concatExamples(parts)
   const firstCopyPositions = findFirstCopies(allExamples, resolveRawDataFormat(config).layout)
   const parent = parseProvenance(config.parent)
-  // If a model is trained further on the same data, it keeps its test examples, on whichever
-  // worker.
-  const parentTests = parent && findModelTestPositions(pool, allExamples, parent, config)
-  const uses = keepsGivenSplit(config, parentTests ? parent?.split : undefined)
+  // If the parent model is trained further on the same data, its test examples stay test examples,
+  // whichever worker gets them.
+  const parentTestPositions = parent && findModelTestPositions(pool, allExamples, parent, config)
+  const givenUses = keepsGivenSplit(config, parentTestPositions ? parent?.split : undefined)
     ? pool.uses
     : undefined
 
   const trainPositions = [...allExamples.labels.keys()].filter(
-    (position) => !uses || uses[position] === EXAMPLE_USE.train,
+    (position) => !givenUses || givenUses[position] === EXAMPLE_USE.train,
   )
   const positionsByRank = areShards
     ? groupByPart(parts, trainPositions)
     : drawShards(pool, allExamples, trainPositions, firstCopyPositions, config)
+  // With the partition `own-indices`, the user may list the test examples of each worker.
   const listedTests = getOwnIndices(config)?.tests
   // The test positions of each worker, if the partition or the files prescribe them.
   let givenTests: number[][] | undefined
   if (listedTests) {
     const fileIndices = trainPositions.map((position, i) => pool.indices?.[position] ?? i)
-    givenTests = resolveIndexLists(listedTests, fileIndices, 1).map((positionList) =>
-      positionList.map((i) => trainPositions[i]),
+    givenTests = resolveIndexLists(listedTests, fileIndices, MIN_TESTS_PER_WORKER).map(
+      (positionList) => positionList.map((i) => trainPositions[i]),
     )
-  } else if (uses) {
+  } else if (givenUses) {
     givenTests = assignTestExamples(
       positionsByRank,
-      uses,
+      givenUses,
       allExamples.labels,
       areShards ? listPartIndices(parts) : pool.owners,
     )
@@ -107,8 +110,8 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
       }
     return {
       ...(areShards ? parts[rank] : selectExamples(allExamples, positionList)),
-      ...(parentTests && {
-        isTest: markTestExamples(positionList, parentTests, rank, examplesNoun),
+      ...(parentTestPositions && {
+        isTest: markTestExamples(positionList, parentTestPositions, rank, examplesNoun),
       }),
     }
   })
@@ -120,14 +123,14 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     unassignedCount > 0 &&
       `Left out ${unassignedCount} of the ${examplesNoun}, which the partition gives to no worker.`,
     listedTests &&
-      uses &&
+      givenUses &&
       'The partition gives each worker a test split, so the test set of the files is not used.',
     !givenTests &&
       Number(getOwnIndices(config)?.shared) > 0 &&
       `One worker may be tested on ${examplesNoun} from which another learns. Give each shard a test split.`,
     firstCopyPositions &&
       describeDuplicates(firstCopyPositions, positions, getTestPositions(), examplesNoun),
-    parent && describeParentSplit(parent, parentTests !== null, config),
+    parent && describeParentSplit(parent, parentTestPositions !== null, config),
   ].filter((note) => typeof note === 'string')
   const fingerprint = computePublicFingerprint(
     allExamples,
@@ -139,7 +142,10 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     notes,
     getTestPositions,
     getIndices,
-    provenance: { fingerprint, split: (parentTests && parent?.split) ?? pickSplitSettings(config) },
+    provenance: {
+      fingerprint,
+      split: (parentTestPositions && parent?.split) ?? pickSplitSettings(config),
+    },
   }
 }
 
@@ -149,13 +155,14 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
  */
 function arePartsShards({ parts, areShards }: ExamplePool, config: RunConfig): boolean {
   const { workers, partition } = config
-  // A single worker has its rows in the order of their file, like a tab that trains alone.
-  const isAlone =
+  // A single worker keeps a table's rows in the order of the file, like a tab that trains alone.
+  // Legacy layouts, which have no version, do not follow this rule.
+  const isSingleTableWorker =
     resolveRawDataFormat(config).layout?.version !== undefined &&
     workers === 1 &&
     parts.length === 1 &&
     partition !== 'classes'
-  if (!areShards && !isAlone) return false
+  if (!areShards && !isSingleTableWorker) return false
   if (partition === 'own-indices')
     throw new LabError(
       'partition',
@@ -249,22 +256,22 @@ function findModelTestPositions(
 }
 
 /**
- * Returns the examples on which a model may be tested: all of them, unless it was trained on this
- * data. `learned` is the number of the others.
+ * Returns the examples on which a model may be tested. If it was trained on this data, those are
+ * its held-out examples, and `trainedCount` counts the others. Otherwise they are all examples.
  */
 export function selectTestExamples(
   pool: ExamplePool,
   provenance: Provenance,
   config: RunConfig,
-): { test: Examples; learned: number } {
+): { test: Examples; trainedCount: number } {
   const allExamples = concatExamples(pool.parts)
-  const tests = findModelTestPositions(pool, allExamples, provenance, config)
-  return tests
+  const testPositions = findModelTestPositions(pool, allExamples, provenance, config)
+  return testPositions
     ? {
-        test: selectExamples(allExamples, [...tests]),
-        learned: allExamples.labels.length - tests.size,
+        test: selectExamples(allExamples, [...testPositions]),
+        trainedCount: allExamples.labels.length - testPositions.size,
       }
-    : { test: allExamples, learned: 0 }
+    : { test: allExamples, trainedCount: 0 }
 }
 
 /**
@@ -283,11 +290,11 @@ const computePublicFingerprint = (allExamples: Examples, isPrivate: boolean) =>
  */
 function markTestExamples(
   positionList: readonly number[],
-  tests: ReadonlySet<number>,
+  testPositions: ReadonlySet<number>,
   rank: number,
   examplesNoun: string,
 ): Uint8Array {
-  const isTest = Uint8Array.from(positionList, (position) => Number(tests.has(position)))
+  const isTest = Uint8Array.from(positionList, (position) => Number(testPositions.has(position)))
   if (isTest.includes(0) && isTest.includes(1)) return isTest
   throw new LabError(
     'partition',
@@ -296,7 +303,8 @@ function markTestExamples(
 }
 
 /**
- * This is outside of `partitionExamples`, so that the closure keeps none of its locals in memory.
+ * Returns a getter of the test positions. It is created outside of `partitionExamples`, so that the
+ * closure keeps none of that function's locals in memory.
  */
 const createTestPositionGetter =
   (shards: readonly Examples[], positions: readonly Uint32Array[], config: RunConfig) => () =>
@@ -335,12 +343,15 @@ function gatherDuplicates(shardPositions: number[][], firstCopyPositions: Int32A
   const gatheredPositions = shardPositions.map((): number[] => [])
   for (const [rank, positionList] of shardPositions.entries())
     for (const position of positionList) {
-      const first = firstCopyPositions[position]
+      const firstCopy = firstCopyPositions[position]
       // The priority rotates with the example, because otherwise the first worker would get nearly
-      // all.
-      const getPriority = (worker: number) => (worker + first) % shardPositions.length
-      if (rankByFirstCopy[first] < 0 || getPriority(rank) < getPriority(rankByFirstCopy[first]))
-        rankByFirstCopy[first] = rank
+      // all duplicates.
+      const getPriority = (worker: number) => (worker + firstCopy) % shardPositions.length
+      if (
+        rankByFirstCopy[firstCopy] < 0 ||
+        getPriority(rank) < getPriority(rankByFirstCopy[firstCopy])
+      )
+        rankByFirstCopy[firstCopy] = rank
     }
   for (const positionList of shardPositions)
     for (const position of positionList)
@@ -353,20 +364,20 @@ function gatherDuplicates(shardPositions: number[][], firstCopyPositions: Int32A
 function describeDuplicates(
   firstCopyPositions: Int32Array,
   positions: readonly number[][],
-  test: ReadonlySet<number>,
+  testPositions: ReadonlySet<number>,
   examplesNoun: string,
 ): string {
   const isTrainedOn = new Uint8Array(firstCopyPositions.length)
   for (const positionList of positions)
     for (const position of positionList)
-      if (!test.has(position)) isTrainedOn[firstCopyPositions[position]] = 1
-  const leakedCount = [...test].filter(
+      if (!testPositions.has(position)) isTrainedOn[firstCopyPositions[position]] = 1
+  const leakedCount = [...testPositions].filter(
     (position) => isTrainedOn[firstCopyPositions[position]],
   ).length
-  const copies = `Duplicates: ${firstCopyPositions.filter((first, position) => first !== position).length} of the ${firstCopyPositions.length} ${examplesNoun}.`
+  const countSentence = `Duplicates: ${firstCopyPositions.filter((firstCopy, position) => firstCopy !== position).length} of the ${firstCopyPositions.length} ${examplesNoun}.`
   return leakedCount === 0
-    ? `${copies} All copies of each are on the same side of the split.`
-    : `${copies} ${leakedCount} of the ${test.size} test ${examplesNoun} are also learned from, so test results are too good. If they are copies, remove them.`
+    ? `${countSentence} All copies of each are on the same side of the split.`
+    : `${countSentence} ${leakedCount} of the ${testPositions.size} test ${examplesNoun} are also learned from, so test results are too good. If they are copies, remove them.`
 }
 
 /** Returns for each worker the indices into `labels` that the run's partition gives it. */

@@ -57,10 +57,10 @@ export async function prepareUserDataRun(
   const getPartition = async (config: RunConfig) =>
     (cachedPartition ??= partitionExamples(await source.load(config), config))
   const validate = async (config: RunConfig) => {
-    const parts: bigint[][] = []
+    const sumsByWorker: bigint[][] = []
     for (const [rank, shard] of (await getPartition(config)).shards.entries())
-      parts.push(await computeValidationSums(shard, config, rank))
-    return addTableSums(parts)
+      sumsByWorker.push(await computeValidationSums(shard, config, rank))
+    return addTableSums(sumsByWorker)
   }
   const {
     config: baseConfig,
@@ -101,15 +101,17 @@ export async function configureUserDataRun(
     data.modality === 'tabular' &&
     shouldCrossValidate(data.layout)
   ) {
-    const { model, rows } = chooseValidatedModel(await validate(resolvedSettings.config))
+    const { model, rows: validatedRowCount } = chooseValidatedModel(
+      await validate(resolvedSettings.config),
+    )
     if (model !== resolvedSettings.config.model) {
       notes.push(
-        `The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`,
+        `The model is ${model}, an MLP: in a cross-validation on ${validatedRowCount} training rows, it was better than the linear one.`,
       )
       resolvedSettings = resolveConfig(settings, {
         ...options,
         data,
-        found: { ...options.found, model },
+        detectedValues: { ...options.detectedValues, model },
       })
     }
   }
@@ -148,11 +150,9 @@ function describeSurprisingDefaults(
     return [
       `${NO_SECURE_AGGREGATION_NOTE} (a tab lacks Web Crypto, which browsers offer only over https).`,
     ]
-  if (
-    getModality(config).whyNot.pixelSettings ||
-    [origins.augment, origins.mirroring].includes('user')
-  )
-    return []
+  const hasNoPixels = Boolean(getModality(config).whyNot.pixelSettings)
+  const hasUserChosenFlipping = [origins.augment, origins.mirroring].includes('user')
+  if (hasNoPixels || hasUserChosenFlipping) return []
   return [
     `Training images are flipped horizontally. If left and right tell your classes apart, set ${formatName('mirroring')} to none.`,
   ]

@@ -19,12 +19,15 @@ export interface Pixels {
  */
 export function cropAndScaleImage(pixels: Pixels, [side, , channels]: ImageShape): Uint8Array {
   const reducedSide = Math.min(side, pixels.width, pixels.height)
-  const means =
+  const reducedColors =
     pixels.data.length === 3 * reducedSide * reducedSide
       ? pixels.data
       : downscaleByArea(pixels, reducedSide)
   const colors =
-    reducedSide < side ? resizeBicubic(means, [reducedSide, reducedSide, 3], side) : means
+    reducedSide < side
+      ? resizeBicubic(reducedColors, [reducedSide, reducedSide, 3], side)
+      : reducedColors
+  // Gray is the luma of ITU-R BT.601.
   const getValue = (i: number) =>
     channels === 1
       ? 0.299 * colors[3 * i] + 0.587 * colors[3 * i + 1] + 0.114 * colors[3 * i + 2]
@@ -76,7 +79,8 @@ function downscaleByArea({ width, height, data }: Pixels, side: number): Float64
  * `ownImageSizes`, unless the image fits the smaller one.
  */
 export function toStoredImage(pixels: Pixels): Uint8Array {
-  const side = ownImageSizes[Math.min(pixels.width, pixels.height) > ownImageSizes[0] ? 1 : 0]
+  const [smallSide, largeSide] = ownImageSizes
+  const side = Math.min(pixels.width, pixels.height) > smallSide ? largeSide : smallSide
   return cropAndScaleImage(pixels, [side, side, 3])
 }
 

@@ -6,8 +6,8 @@ import { type ImageShape, type RunConfig, resolveInputFormat } from '../../../en
 import { hasColor } from './scale.ts'
 
 /**
- * The number of images that are measured. They are read first, because they decide whether the
- * others are kept in color.
+ * The number of images that are measured. This sample is read first, because it decides whether all
+ * images are kept in color or in gray.
  */
 const MAX_MEASURED_IMAGES = 500
 const MIN_STD = 0.01
@@ -40,12 +40,13 @@ export async function measureImageStatistics(sample: ImageSampler, side: number)
       }
     const count = images.length * side * side
     const mean = total / count
-    return [
-      mean / 255,
-      Math.max(MIN_STD, Math.sqrt(Math.max(0, squares / count - mean * mean)) / 255),
-    ]
+    const std = Math.sqrt(Math.max(0, squares / count - mean * mean))
+    return { mean: mean / 255, std: Math.max(MIN_STD, std / 255) }
   })
-  return [0, 1].map((k) => moments.map((meanAndStd) => Number(meanAndStd[k].toFixed(4)))).join('/')
+  const round = (value: number) => Number(value.toFixed(4))
+  const means = moments.map(({ mean }) => round(mean))
+  const stds = moments.map(({ std }) => round(std))
+  return `${means.join(',')}/${stds.join(',')}`
 }
 
 export function describeImageStatistics(config: RunConfig): string {

@@ -41,7 +41,7 @@ interface Options {
   ownerColumn?: string
   /** the layout of a trained model, whose weights need exactly these scales and categories */
   layout?: TableLayout
-  controls?: OptionNames
+  optionNames?: OptionNames
 }
 
 /** @throws LabError `dataset` if nothing can be learned from them */
@@ -50,16 +50,26 @@ export function createTableSource(
   choice: ColumnChoice,
   options: Options = {},
 ): TableSource {
-  const { match, members, layout: agreedLayout } = agreeOnLayoutLocally(allTables, choice)
-  const { areOwned = allTables.length > 1, getRowOwners, layout = agreedLayout, controls } = options
-  const tables = members.map((table) => selectLabeledRows(table, layout.label))
+  const {
+    match,
+    members: memberTables,
+    layout: agreedLayout,
+  } = agreeOnLayoutLocally(allTables, choice)
+  const {
+    areOwned = allTables.length > 1,
+    getRowOwners,
+    layout = agreedLayout,
+    optionNames,
+  } = options
+  const tables = memberTables.map((table) => selectLabeledRows(table, layout.label))
   const smallTableNames = tables.filter(({ rows }) => rows < MIN_EXAMPLES).map(({ name }) => name)
   if (smallTableNames.length > 0)
     throw new LabError(
       'dataset',
       `${formatNameList(smallTableNames)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
-  const unlabeledCount = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
+  const unlabeledCount =
+    sum(memberTables.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
   const reason = isRegressionLayout(layout)
     ? 'is missing'
     : `is missing, or a class that no table has ${MIN_ROWS_PER_CATEGORY} times`
@@ -72,12 +82,12 @@ export function createTableSource(
       : []),
     ...describeUnusedColumns(match, layout, options.ownerColumn),
     ...auditSpellings(
-      members.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
+      memberTables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
       layout,
     ),
-    ...members.flatMap((table) =>
-      auditTable(table, layout, controls).map((note) =>
-        members.length > 1 ? `${table.name}: ${note}` : note,
+    ...memberTables.flatMap((table) =>
+      auditTable(table, layout, optionNames).map((note) =>
+        memberTables.length > 1 ? `${table.name}: ${note}` : note,
       ),
     ),
   ]
@@ -104,17 +114,17 @@ export function createTableSource(
   }
 }
 
-export const formatCountWithNoun = (number: number, noun: string) =>
-  `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
+export const formatCountWithNoun = (count: number, noun: string) =>
+  `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 
 /** Lists the unused columns, with one line for each reason. */
 function describeUnusedColumns(
-  { leftOut, usedColumns: used }: TableMatch,
+  { leftOut, usedColumns }: TableMatch,
   layout: TableLayout,
   ownerColumn = '',
 ): string[] {
   const findInLayout = createNameLookup(layout.columns)
-  const constantColumns = used
+  const constantColumns = usedColumns
     .filter(({ name }) => !findInLayout(name))
     .map(({ name }) => ({ name, reason: 'is the same in all rows' }))
   const namesByReason = new Map<string, string[]>()
@@ -161,13 +171,13 @@ export function agreeOnLayoutLocally(
   )
   const { selection, problem } = match
   if (!selection) throw new LabError('dataset', String(problem))
-  const members = match.members.map((position) => tables[position])
+  const memberTables = match.members.map((position) => tables[position])
   return {
     match,
-    members,
+    members: memberTables,
     layout: buildTableLayout(
       selection,
-      addTableSums(members.map((table) => computeTableSums(table, selection))),
+      addTableSums(memberTables.map((table) => computeTableSums(table, selection))),
     ),
   }
 }

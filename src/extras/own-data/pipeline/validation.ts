@@ -25,8 +25,8 @@ import { chooseHeldOutPositions } from './split.ts'
 
 /** This many owners, with this many rows each, are enough to decide. */
 const MAX_OWNERS = 8
-const MAX_ROWS = 3_000
-const MIN_OWN_ROWS = 40
+const MAX_ROWS_PER_OWNER = 3_000
+const MIN_ROWS_PER_OWNER = 40
 const FOLDS = 4
 /** An owner skips the remaining folds once it has validated on this many rows. */
 const ENOUGH_VALIDATED_ROWS = 200
@@ -50,26 +50,27 @@ export async function computeValidationSums(
   const distinctTrainRows = [...shard.labels.keys()].filter(
     (row) => !testRows.has(row) && (firstCopyPositions?.[row] ?? row) === row,
   )
-  const rows = shuffle(distinctTrainRows, randomStream(config.seed, 'validation')).slice(
+  const sampledRows = shuffle(distinctTrainRows, randomStream(config.seed, 'validation')).slice(
     0,
-    MAX_ROWS,
+    MAX_ROWS_PER_OWNER,
   )
-  if (rows.length < MIN_OWN_ROWS) return createEmptyValidationSums()
-  const gains: number[] = []
-  for (let fold = 0; fold < FOLDS && gains.length < ENOUGH_VALIDATED_ROWS; fold++) {
+  if (sampledRows.length < MIN_ROWS_PER_OWNER) return createEmptyValidationSums()
+  // For each validated row, the error of the linear model minus that of the MLP.
+  const mlpGains: number[] = []
+  for (let fold = 0; fold < FOLDS && mlpGains.length < ENOUGH_VALIDATED_ROWS; fold++) {
     const trainSet = selectExamples(
       shard,
-      rows.filter((_, i) => i % FOLDS !== fold),
+      sampledRows.filter((_, i) => i % FOLDS !== fold),
     )
     const validationSet = selectExamples(
       shard,
-      rows.filter((_, i) => i % FOLDS === fold),
+      sampledRows.filter((_, i) => i % FOLDS === fold),
     )
     const linearErrors = await trainAndMeasureErrors('logistic', trainSet, validationSet, config)
     const mlpErrors = await trainAndMeasureErrors('mlp-ple', trainSet, validationSet, config)
-    gains.push(...linearErrors.map((error, i) => error - mlpErrors[i]))
+    mlpGains.push(...linearErrors.map((error, i) => error - mlpErrors[i]))
   }
-  const sums = [gains.length, sum(gains), sum(gains.map((gain) => gain * gain))]
+  const sums = [mlpGains.length, sum(mlpGains), sum(mlpGains.map((gain) => gain * gain))]
   // If a model has diverged, this owner contributes nothing.
   return sums.every((total) => Math.abs(total) < FIXED_POINT_ONE)
     ? sums.map((total) => BigInt(Math.round(FIXED_POINT_ONE * total)))
@@ -115,7 +116,8 @@ async function trainAndMeasureErrors(
     weights: initialParameters(model, config.seed),
   })
   const [gradient, momentum] = [runner.space.zeros(), runner.space.zeros()]
-  const learningRate = validationSet.targets ? 0.03 : 0.1
+  const isRegression = Boolean(validationSet.targets)
+  const learningRate = isRegression ? 0.03 : 0.1
   const weightDecay = (name === 'logistic' ? 1 : 3) / length
   try {
     for (let step = 0; step < STEPS; step++) {

@@ -2,6 +2,9 @@
  * Relays the model of a finished run on users' own data to the tabs that did not train, including
  * those that join later. Each tab announces whether it has the model, and the host sends it to
  * those that lack it. If the host lacks it, one of the other tabs sends it to the host.
+ *
+ * In the messages between tabs, the field `run` is the id of a run. A run's `roster` lists the tabs
+ * that are its workers.
  */
 
 import {
@@ -17,7 +20,7 @@ import { findUserData, type TrainedModel } from '../../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 
 export class ModelRelay {
-  private modelFile: { run: string; file: ArrayBuffer } | null = null
+  private modelFile: { runId: string; file: ArrayBuffer } | null = null
   private receivedModel: TrainedModel | null = null
   private onModel?: (trainedModel: TrainedModel) => void
   private announcement: About['model'] = null
@@ -49,14 +52,14 @@ export class ModelRelay {
    * personal tensors never leaves its tab.
    */
   share(trainedModel: TrainedModel): void {
-    const { run } = this
-    if (run?.phase !== 'finished' || run.config.personal !== 'none') return
-    if (this.modelFile?.run !== run.run && run.roster.members.includes(this.room.selfId))
-      this.storeModel(run, writeSafetensors(trainedModel).buffer)
+    const { runStatus: status } = this
+    if (status?.phase !== 'finished' || status.config.personal !== 'none') return
+    if (this.modelFile?.runId !== status.run && status.roster.members.includes(this.room.selfId))
+      this.storeModel(status, writeSafetensors(trainedModel).buffer)
   }
 
   /** The room's latest run, if it is one with own data. */
-  private get run(): RunStatus | null {
+  private get runStatus(): RunStatus | null {
     const { run } = readRoomPlan(this.room.getState())
     return run && findUserData(run.config) ? run : null
   }
@@ -69,21 +72,22 @@ export class ModelRelay {
    * Returns the tab that should send the model to the host. A tab that did not train is chosen only
    * if all workers have left.
    */
-  private findSender({ run, roster }: RunStatus): PeerId | undefined {
+  private findSender({ run: runId, roster }: RunStatus): PeerId | undefined {
     const tabs = this.room.getState().tabs.map(({ id }) => id)
     const workers = tabs.filter((id) => roster.members.includes(id))
     return (workers.length > 0 ? workers : tabs).find(
-      (id) => this.getAnnouncement(id)?.run === run && this.getAnnouncement(id)?.has,
+      (id) => this.getAnnouncement(id)?.run === runId && this.getAnnouncement(id)?.has,
     )
   }
 
   private isExpectedSender(from: PeerId): boolean {
-    const { run, room } = this
-    if (!run || this.modelFile?.run === run.run) return false
-    // A host of an older version sends the model before it says that the run is over.
-    if (run.phase !== 'finished' && this.getAnnouncement(from) !== undefined) return false
+    const { runStatus: status, room } = this
+    if (!status || this.modelFile?.runId === status.run) return false
+    // A model is accepted only after the run has finished. The exception is a host of an older
+    // version, which makes no announcement and sends the model earlier.
+    if (status.phase !== 'finished' && this.getAnnouncement(from) !== undefined) return false
     return room.isHost
-      ? run.roster.members.includes(from) || from === this.findSender(run)
+      ? status.roster.members.includes(from) || from === this.findSender(status)
       : from === room.getState().hostId
   }
 
@@ -94,36 +98,36 @@ export class ModelRelay {
     } catch {
       return this.room.banPeer(from, 'it sent a model that makes no sense')
     }
-    if (this.run) this.storeModel(this.run, file)
+    if (this.runStatus) this.storeModel(this.runStatus, file)
   }
 
-  private storeModel({ run }: RunStatus, file: ArrayBuffer): void {
-    this.modelFile = { run, file }
+  private storeModel({ run: runId }: RunStatus, file: ArrayBuffer): void {
+    this.modelFile = { runId, file }
     this.servedTabs.clear()
     this.distribute()
   }
 
   private distribute(): void {
-    const { run, room } = this
-    if (run?.phase !== 'finished') return
+    const { runStatus: status, room } = this
+    if (status?.phase !== 'finished') return
     const { tabs, hostId, selfId } = room.getState()
-    const file = this.modelFile?.run === run.run ? this.modelFile.file : null
+    const file = this.modelFile?.runId === status.run ? this.modelFile.file : null
     // A worker does not ask for the model, because its own training is about to deliver it.
-    if (!file && run.roster.members.includes(selfId)) return
-    if (this.announcement?.run !== run.run || this.announcement.has !== (file !== null)) {
-      this.announcement = { run: run.run, has: file !== null }
+    if (!file && status.roster.members.includes(selfId)) return
+    if (this.announcement?.run !== status.run || this.announcement.has !== (file !== null)) {
+      this.announcement = { run: status.run, has: file !== null }
       this.coordinator.updateAbout({ model: this.announcement })
     }
     if (!file) return
     const lacksModel = (id: PeerId) => {
       const announcement = this.getAnnouncement(id)
-      // Pages of older versions say nothing, and expect the model unless they have trained.
+      // Tabs of older versions make no announcement, and expect the model unless they have trained.
       return announcement === undefined
-        ? !run.roster.members.includes(id)
-        : announcement?.run === run.run && !announcement.has
+        ? !status.roster.members.includes(id)
+        : announcement?.run === status.run && !announcement.has
     }
     const canSendTo = (id: PeerId) =>
-      room.isHost || (id === hostId && this.findSender(run) === selfId)
+      room.isHost || (id === hostId && this.findSender(status) === selfId)
     for (const { id } of tabs) {
       // A transfer is lost when its channel closes, so that tab has to be served again.
       if (id === selfId || !canSendTo(id) || !room.isConnectedTo([id])) this.servedTabs.delete(id)

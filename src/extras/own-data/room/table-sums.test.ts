@@ -23,7 +23,7 @@ const towns = Array.from({ length: 12 }, (_, i) =>
  */
 async function agreed({ sums }: { sums: TableSums }): Promise<TableLayout | string> {
   let result: TableLayout | string | undefined
-  sums.agree().then(
+  sums.agreeOnLayout().then(
     (layout) => (result = layout),
     (error: Error) => (result = error.message),
   )

@@ -48,8 +48,8 @@ export function checkClassName(typedName: string): string | null {
 }
 
 /**
- * Renames the class with this key, or adds it at the end. Returns a sentence if that is not
- * possible.
+ * Renames the class with this key, or adds it at the end. Returns the new list, or an error
+ * message.
  */
 export function addOrRenameClass(
   classes: readonly TaughtClass[],
@@ -75,7 +75,8 @@ export function createClassKey(classes: readonly TaughtClass[], name: string): s
   const baseKey = name.trim().slice(0, MAX_CLASS_NAME_LENGTH)
   const isTaken = (key: string) => classes.some((other) => other.key === key)
   let key = baseKey
-  for (let n = 2; isTaken(key); n++) key = `${baseKey.slice(0, MAX_CLASS_NAME_LENGTH - 3)} ${n}`
+  const shortenedKey = baseKey.slice(0, MAX_CLASS_NAME_LENGTH - ' 99'.length)
+  for (let n = 2; isTaken(key); n++) key = `${shortenedKey} ${n}`
   return key
 }
 

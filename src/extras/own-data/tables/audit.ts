@@ -37,7 +37,7 @@ import { findConversionFactor } from './units.ts'
 export function auditTable(
   table: Table,
   { label, columns }: ColumnSelection,
-  controls = flagOptionNames,
+  optionNames = flagOptionNames,
 ): string[] {
   const findColumn = createNameLookup(table.columns)
   const findOutlinedColumn = createNameLookup(getTableOutline(table).columns)
@@ -45,9 +45,9 @@ export function auditTable(
   const sample = selectLabeledRows(selectTableRows(table, sampleRows), label)
   const rareCategoryText = `these categories are too rare to learn (a table needs ${MIN_ROWS_PER_CATEGORY} rows of each), and count as missing`
   return [
-    ...auditTargetRelations(sample, { label, columns }, controls),
+    ...auditTargetRelations(sample, { label, columns }, optionNames),
     ...[label, ...columns].flatMap(({ name }) =>
-      auditExtremeValues(findColumn(name), name === label.name, controls),
+      auditExtremeValues(findColumn(name), name === label.name, optionNames),
     ),
     ...columns.flatMap(({ name }) =>
       findOutlinedColumn(name)?.isId
@@ -112,7 +112,7 @@ function auditCells(
 ): string[] {
   const findColumn = createNameLookup(tableColumns)
   const notes: string[] = []
-  const gaps: string[] = []
+  const missingCountTexts: string[] = []
   for (const modelColumn of columns) {
     const column = findColumn(modelColumn.name)
     if (!column) continue
@@ -140,12 +140,12 @@ function auditCells(
         )
     }
     if (missingCount > 0)
-      gaps.push(`${missingCount.toLocaleString('en-US')} in ${modelColumn.name}`)
+      missingCountTexts.push(`${missingCount.toLocaleString('en-US')} in ${modelColumn.name}`)
   }
-  return gaps.length > 0
+  return missingCountTexts.length > 0
     ? [
         ...notes,
-        `Missing cells are imputed with the mean of their column: ${formatNameList(gaps)}.`,
+        `Missing cells are imputed with the mean of their column: ${formatNameList(missingCountTexts)}.`,
       ]
     : notes
 }
@@ -159,11 +159,11 @@ function readCell(column: Column, row: number): string | number | undefined {
 function auditExtremeValues(
   column: Column | undefined,
   isTarget: boolean,
-  controls: OptionNames,
+  optionNames: OptionNames,
 ): string[] {
   if (column?.kind !== 'number') return []
   const { name, values } = column
-  const advice = `If that stands for a missing value, say so with ${controls.missing}.`
+  const advice = `If that stands for a missing value, say so with ${optionNames.missing}.`
   const sentinel = findSentinel(values)
   if (sentinel !== undefined)
     return [
@@ -180,6 +180,12 @@ function auditExtremeValues(
       ]
 }
 
+/** The number of standard errors by which the means of two groups must differ to count as a jump. */
+const MIN_JUMP_Z_SCORE = 3.5
+/** A column is compared group by group if it has at least this many rows for each of its values. */
+const MIN_ROWS_PER_GROUP = 5
+/** A target must vary by more than this for each of its classes, or no leak can be detected. */
+const MIN_VARIATION_PER_CLASS = 5
 /** With fewer rows, a column could predict the target by chance. */
 const MIN_RELATION_ROWS = 40
 /** A column leaks the target if it leaves less than this share of its variation unexplained. */
@@ -196,22 +202,23 @@ const MAX_CODES = 100
 function auditTargetRelations(
   sample: Table,
   { label, columns }: ColumnSelection,
-  controls: OptionNames,
+  optionNames: OptionNames,
 ): string[] {
   if (sample.rows < MIN_RELATION_ROWS) return []
   const targets = [...readLabelColumn(sample, label)]
-  const isClass = label.kind === 'category'
-  const measureDistance = (a: number, b: number) => (isClass ? Number(a !== b) : (a - b) * (a - b))
+  const isClassification = label.kind === 'category'
+  const measureDistance = (a: number, b: number) =>
+    isClassification ? Number(a !== b) : (a - b) * (a - b)
   const measureVariation = (rows: readonly number[]) =>
     sum(rows.slice(1).map((row, i) => measureDistance(targets[row], targets[rows[i]])))
   const baselineVariation = measureVariation([...targets.keys()])
-  const classCount = isClass ? new Set(targets).size : 0
-  if (baselineVariation <= 5 * classCount) return []
+  const classCount = isClassification ? new Set(targets).size : 0
+  if (baselineVariation <= MIN_VARIATION_PER_CLASS * classCount) return []
   const findColumn = createNameLookup(sample.columns)
   // Numeric targets are replaced by ranks, so that a single outlier does not look like a jump.
   const ranks = new Map(targets.toSorted((a, b) => a - b).map((target, rank) => [target, rank]))
   const targetScores = targets.map((target) =>
-    isClass ? Number(target === targets[0]) : Number(ranks.get(target)),
+    isClassification ? Number(target === targets[0]) : Number(ranks.get(target)),
   )
   return columns.flatMap((column) => {
     // Missing cells form a group of their own, because missingness can leak the target too.
@@ -220,11 +227,12 @@ function auditTargetRelations(
       (value) => (Number.isNaN(value) ? -Number.MAX_VALUE : value),
     )
     const sortedRows = [...values.keys()].sort((a, b) => values[a] - values[b])
+    // A group is the rows that have the same value in this column.
     const groups: number[][] = []
     for (const row of sortedRows)
       if (values[row] === values[groups.at(-1)?.[0] ?? -1]) groups[groups.length - 1].push(row)
       else groups.push([row])
-    const hasFewValues = 5 * groups.length <= sample.rows
+    const hasFewValues = MIN_ROWS_PER_GROUP * groups.length <= sample.rows
     // Von Neumann's ratio test: do rows with neighboring values have the same target?
     const unexplainedVariation = hasFewValues
       ? sum(groups.map(measureVariation))
@@ -241,16 +249,13 @@ function auditTargetRelations(
       values.every(Number.isInteger)
     return mayBeCodes && hasZigzagMeans(groups.map((rows) => rows.map((row) => targetScores[row])))
       ? [
-          `${column.name} counts as an amount, but ${label.name} jumps up and down along it. If its numbers are codes, make it a category with ${controls.types}.`,
+          `${column.name} counts as an amount, but ${label.name} jumps up and down along it. If its numbers are codes, make it a category with ${optionNames.types}.`,
         ]
       : []
   })
 }
 
-/**
- * Returns whether the means of neighboring groups both rise and fall by more than 3.5 standard
- * errors.
- */
+/** Returns whether the means of neighboring groups jump both up and down. */
 function hasZigzagMeans(groups: readonly number[][]): boolean {
   const means = groups.map((group) => computeMean(group))
   const variance = computeMean(
@@ -262,7 +267,10 @@ function hasZigzagMeans(groups: readonly number[][]): boolean {
       (group, i) =>
         (means[i + 1] - means[i]) / Math.sqrt(variance * (1 / group.length + 1 / groups[i].length)),
     )
-  return zScores.some((zScore) => zScore > 3.5) && zScores.some((zScore) => zScore < -3.5)
+  return (
+    zScores.some((zScore) => zScore > MIN_JUMP_Z_SCORE) &&
+    zScores.some((zScore) => zScore < -MIN_JUMP_Z_SCORE)
+  )
 }
 
 const SYNONYMS = [

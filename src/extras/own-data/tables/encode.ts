@@ -68,7 +68,8 @@ export function encodeFeatures(table: Table, layout: TableLayout): Uint8Array {
 }
 
 /**
- * Returns the labeled rows as examples. `images` holds the features, as in every modality.
+ * Returns the labeled rows as examples. The field `images` holds the features, although they are
+ * not pixels.
  * @throws as `encodeFeatures`
  */
 export function encodeTable(fullTable: Table, layout: TableLayout): Examples {
@@ -79,6 +80,7 @@ export function encodeTable(fullTable: Table, layout: TableLayout): Examples {
     labels: encodeClasses(table, layout),
     fingerprints: computeRowFingerprints(table, layout),
   }
+  // A legacy layout has no version. It predicts a number through its bin, and needs no targets.
   if (label.kind === 'category' || !version) return examples
   const values = readLabelColumn(table, label)
   return {

@@ -47,11 +47,14 @@ export async function predictTableRows(
   )
 }
 
-async function computeOutputs(trainedModel: TableModel, rows: Uint8Array): Promise<Float32Array[]> {
-  const flatOutputs = await classify(trainedModel, rows)
-  const { classes } = buildTrainedModel(trainedModel)
-  return Array.from({ length: flatOutputs.length / classes }, (_, row) =>
-    flatOutputs.subarray(row * classes, (row + 1) * classes),
+async function computeOutputs(
+  trainedModel: TableModel,
+  features: Uint8Array,
+): Promise<Float32Array[]> {
+  const flatOutputs = await classify(trainedModel, features)
+  const { classes: outputsPerRow } = buildTrainedModel(trainedModel)
+  return Array.from({ length: flatOutputs.length / outputsPerRow }, (_, row) =>
+    flatOutputs.subarray(row * outputsPerRow, (row + 1) * outputsPerRow),
   )
 }
 
@@ -113,8 +116,10 @@ export function isSignificantDifference(a: TableScore, b: TableScore): boolean {
         (score - b.byRow[row] - meanDifference) * (score - b.byRow[row] - meanDifference),
     ),
   )
-  const rows = a.byRow.length
-  return rows > 1 && Math.abs(meanDifference) > 2 * Math.sqrt(squares / (rows - 1) / rows)
+  const rowCount = a.byRow.length
+  return (
+    rowCount > 1 && Math.abs(meanDifference) > 2 * Math.sqrt(squares / (rowCount - 1) / rowCount)
+  )
 }
 
 /** Limits the work for the permutation importance: rows × features × columns. */
@@ -175,16 +180,18 @@ export async function computeColumnImportance(
 }
 
 /** Formats a predicted number for a page, such as 12,300. */
-export const formatPrediction = (number: number, layout: TableLayout): string =>
-  roundPrediction(number, layout).toLocaleString('en-US', { maximumSignificantDigits: 15 })
+export const formatPrediction = (value: number, layout: TableLayout): string =>
+  roundPrediction(value, layout).toLocaleString('en-US', { maximumSignificantDigits: 15 })
 
 /**
  * Rounds a predicted number to the second significant digit of the target's standard deviation,
  * because further digits carry no information.
  */
-export function roundPrediction(number: number, { label }: TableLayout): number {
+export function roundPrediction(value: number, { label }: TableLayout): number {
   const [, exponent] = ('deviation' in label ? label.deviation : 1).toExponential().split('e')
-  return Number(number.toFixed(Math.max(0, Math.min(100, 1 - Number(exponent)))))
+  // `toFixed` accepts 0 to 100 decimals.
+  const decimals = Math.max(0, Math.min(100, 1 - Number(exponent)))
+  return Number(value.toFixed(decimals))
 }
 
 const DAY_MS = 86_400_000

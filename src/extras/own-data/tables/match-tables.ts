@@ -70,7 +70,7 @@ export interface LeftOutColumn {
    * The user can undo `ignored` and `id`. `same` is a constant column. `lacking` means that some
    * table does not have the column, and `differs` that its kind or unit differs between tables.
    */
-  why: 'ignored' | 'id' | 'text' | 'same' | 'lacking' | 'differs'
+  cause: 'ignored' | 'id' | 'text' | 'same' | 'lacking' | 'differs'
   /** the explanation for the user: the rest of a sentence that begins with the column's name */
   reason: string
 }
@@ -99,22 +99,22 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
     name,
     position,
     ...outline,
-    find: createNameLookup(outline.columns),
+    findColumn: createNameLookup(outline.columns),
   }))
   const exclusionNotes: string[] = []
-  const eligibleTables = candidates.filter(({ name, rows, find }) => {
-    const reason = explainExcludedTable(rows, find(choice.label), choice.label)
+  const eligibleTables = candidates.filter(({ name, rows, findColumn }) => {
+    const reason = explainExcludedTable(rows, findColumn(choice.label), choice.label)
     if (reason) exclusionNotes.push(`${name} ${reason}.`)
     return !reason
   })
-  const members = eligibleTables.map(({ position }) => position)
+  const memberIndices = eligibleTables.map(({ position }) => position)
   if (eligibleTables.length === 0) {
-    const names = candidates.flatMap(({ columns }) => columns.map(({ name }) => name))
-    const hint = candidates.some(({ find }) => find(choice.label))
+    const columnNames = candidates.flatMap(({ columns }) => columns.map(({ name }) => name))
+    const hint = candidates.some(({ findColumn }) => findColumn(choice.label))
       ? ''
-      : didYouMean(choice.label, [...new Set(names)]).slice(1)
+      : didYouMean(choice.label, [...new Set(columnNames)]).slice(1)
     return {
-      members,
+      members: memberIndices,
       selection: null,
       usedColumns: [],
       leftOut: [],
@@ -124,23 +124,24 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
   }
 
   const collectVersions = (name: string): ColumnVersion[] =>
-    eligibleTables.map((table) => ({ owner: table.name, column: table.find(name) }))
-  const names = new Map(
+    eligibleTables.map((table) => ({ owner: table.name, column: table.findColumn(name) }))
+  // The tables are reversed, so that the first table's spelling of each name wins.
+  const nameByKey = new Map(
     eligibleTables
       .toReversed()
       .flatMap(({ columns }) => columns.map(({ name }) => [toNameKey(name), name])),
   )
-  const keys = new Set(
+  const featureKeys = new Set(
     eligibleTables.flatMap(({ columns }) => columns.map(({ name }) => toNameKey(name))),
   )
   const [ignoredKeys, keptKeys] = [choice.ignored, choice.kept].map(
     (columnNames = []) => new Set(columnNames.map(toNameKey)),
   )
   const labelKey = toNameKey(choice.label)
-  keys.delete(labelKey)
+  featureKeys.delete(labelKey)
   const selectColumns = (isNeeded: (name: string) => boolean) =>
-    [...keys].map((key) => {
-      const name = names.get(key) as string
+    [...featureKeys].map((key) => {
+      const name = nameByKey.get(key) as string
       return selectColumn(name, collectVersions(name), {
         isIgnored: ignoredKeys.has(key),
         isKept: keptKeys.has(key) || isNeeded(name),
@@ -153,10 +154,10 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
     ? strictResults
     : selectColumns((name) => !isNamedAsId(name))
   const usedColumns = results.filter((column) => 'kind' in column)
-  const leftOut = results.filter((column) => 'why' in column)
+  const leftOut = results.filter((column) => 'cause' in column)
 
   const label = selectLabelColumn(
-    names.get(labelKey) as string,
+    nameByKey.get(labelKey) as string,
     collectVersions(choice.label),
     choice.isNumber,
   )
@@ -169,7 +170,7 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
           Math.max(...eligibleTables.map(({ rows }) => rows)),
         )
   return {
-    members,
+    members: memberIndices,
     usedColumns,
     leftOut,
     exclusionNotes,
@@ -178,6 +179,7 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
       typeof label === 'string' || problem
         ? null
         : {
+            /** The selection has no version if some table was read by the legacy rules. */
             ...(eligibleTables.every(({ version }) => version) && { version: 2 }),
             label,
             columns: usedColumns,
@@ -187,12 +189,12 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
 
 /** Returns why a table cannot take part, as the rest of a sentence that begins with its name. */
 function explainExcludedTable(
-  rows: number,
+  rowCount: number,
   label: OutlinedColumn | undefined,
   name: string,
 ): string | null {
-  if (rows < MIN_TABLE_ROWS)
-    return `has ${rows} ${rows === 1 ? 'row' : 'rows'}, and needs at least ${MIN_TABLE_ROWS}`
+  if (rowCount < MIN_TABLE_ROWS)
+    return `has ${rowCount} ${rowCount === 1 ? 'row' : 'rows'}, and needs at least ${MIN_TABLE_ROWS}`
   if (!label) return `has no column “${name}”`
   if (label.kind === 'date')
     return `has dates in “${name}”, and only classes and numbers can be predicted`
@@ -205,18 +207,19 @@ function explainExcludedTable(
 function explainUnusableColumns(
   usedColumns: readonly SelectedColumn[],
   leftOut: readonly LeftOutColumn[],
-  rows: number,
+  rowCount: number,
 ): string | null {
   if (usedColumns.length === 0)
     return [
       'No column is left to learn from.',
       ...leftOut.slice(0, 3).map(({ name, reason }) => `“${name}” ${reason}.`),
     ].join(' ')
+  // A numeric column takes up to two features: its value, and a flag for missing cells.
   const featureCount = sum(
     usedColumns.map((column) => (column.kind === 'category' ? column.categories.length : 2)),
   )
-  if (rows * featureCount > MAX_ENCODED_TABLE_BYTES)
-    return `${rows} rows with ${featureCount} categories and numbers each are too many; allowed: ${MAX_ENCODED_TABLE_BYTES} in all. Leave out columns with many categories.`
+  if (rowCount * featureCount > MAX_ENCODED_TABLE_BYTES)
+    return `${rowCount} rows with ${featureCount} categories and numbers each are too many; allowed: ${MAX_ENCODED_TABLE_BYTES} in all. Leave out columns with many categories.`
   return featureCount > MAX_FEATURES
     ? `These columns have ${featureCount} categories and numbers; allowed: ${MAX_FEATURES}. Leave some of them out.`
     : null
@@ -241,7 +244,7 @@ function selectColumn(
   versions: readonly ColumnVersion[],
   { isIgnored, isKept }: Record<'isIgnored' | 'isKept', boolean>,
 ): SelectedColumn | LeftOutColumn {
-  const leaveOut = (why: LeftOutColumn['why'], reason: string) => ({ name, why, reason })
+  const leaveOut = (cause: LeftOutColumn['cause'], reason: string) => ({ name, cause, reason })
   const columns = versions.flatMap(({ column }) => column ?? [])
   const areAllOfKind = (kind: OutlinedColumn['kind']) =>
     columns.every((column) => column.kind === kind)

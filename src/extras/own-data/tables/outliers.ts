@@ -20,9 +20,9 @@ const MAX_TYPOS = 3
 const ROWS_PER_TYPO = 1_000
 
 /** Returns the indices of at most MAX_SAMPLE_SIZE evenly spaced rows. */
-export function sampleRowIndices(rows: number): number[] {
-  const length = Math.min(rows, MAX_SAMPLE_SIZE)
-  return Array.from({ length }, (_, i) => Math.floor((i * rows) / length))
+export function sampleRowIndices(rowCount: number): number[] {
+  const length = Math.min(rowCount, MAX_SAMPLE_SIZE)
+  return Array.from({ length }, (_, i) => Math.floor((i * rowCount) / length))
 }
 
 const takeSortedSample = (values: Float64Array) =>
@@ -36,8 +36,8 @@ const takeSortedSample = (values: Float64Array) =>
  */
 export function findOutliers(values: Float64Array) {
   const sortedValues = takeSortedSample(values)
-  const tail = Math.ceil(TAIL_SHARE * sortedValues.length)
-  const [low, high] = [sortedValues[tail], sortedValues[sortedValues.length - 1 - tail]]
+  const tailLength = Math.ceil(TAIL_SHARE * sortedValues.length)
+  const [low, high] = [sortedValues[tailLength], sortedValues[sortedValues.length - 1 - tailLength]]
   const margin =
     sortedValues.length >= MIN_VALUES && high > low
       ? OUTLIER_RANGE_FACTOR * (high - low)
@@ -72,8 +72,8 @@ export function findSentinel(values: Float64Array): number | undefined {
   const sortedValues = takeSortedSample(values)
   return [sortedValues[0], sortedValues[sortedValues.length - 1]].find((extreme) => {
     const otherValues = sortedValues.filter((value) => value !== extreme)
-    if (otherValues.length < MIN_VALUES || sortedValues.length - otherValues.length < 2)
-      return false
+    const occursOnce = sortedValues.length - otherValues.length < 2
+    if (otherValues.length < MIN_VALUES || occursOnce) return false
     const [low, high] = [otherValues[0], otherValues[otherValues.length - 1]]
     const gap = Math.max(low - extreme, extreme - high)
     if (low === high) return false
@@ -81,7 +81,10 @@ export function findSentinel(values: Float64Array): number | undefined {
       /^-?9{2,}(?:\.9+)?$/.test(String(extreme)) || extreme === -1 || extreme === -9
     const isOnlyNegative = extreme < 0 && low >= 0 && high > 2
     if (isCommonSentinel) return isOnlyNegative || 2 * gap > high - low
-    // Any other value needs a wider gap to the rest.
-    return new Set(otherValues).size > 5 && gap > (extreme === 0 ? 0.5 : 2) * (high - low)
+    // Other values count only in a column of many distinct values. Unless the value is 0, it also
+    // needs a wider gap to the rest.
+    const hasManyValues = new Set(otherValues).size > 5
+    const minGapInRanges = extreme === 0 ? 0.5 : 2
+    return hasManyValues && gap > minGapInRanges * (high - low)
   })
 }

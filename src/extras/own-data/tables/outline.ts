@@ -66,6 +66,7 @@ function buildOutline({ rows, columns, isLegacy }: Table): Outline {
   return {
     ...(!isLegacy && { version: 2 }),
     rows,
+    /** Of several columns with the same name, only the first is listed. */
     columns: columns
       .filter((column) => findColumn(column.name) === column)
       .map((column) => outlineColumn(column, maxCategories, isLegacy)),
@@ -122,6 +123,10 @@ function listIntegerCategories(values: Float64Array): string[] {
   )
 }
 
+/** With fewer rows, no column is taken for an id. */
+const MIN_ID_ROWS = 5
+/** Row numbers rise by less than this from one row to the next, on average. */
+const MAX_MEAN_ID_STEP = 10
 const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
 
 /**
@@ -129,17 +134,18 @@ const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
  * to row in small steps.
  */
 function isIdColumn(name: string, values: Float64Array): boolean {
-  if (values.length < 5 || !values.every(Number.isInteger)) return false
+  if (values.length < MIN_ID_ROWS || !values.every(Number.isInteger)) return false
   if (ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')))
     return new Set(values).size === values.length
   // Gaps are allowed, because the rows may be a subset of a numbered table.
   const span = values[values.length - 1] - values[0]
   return (
-    span < 10 * values.length && values.every((value, row) => row === 0 || value > values[row - 1])
+    span < MAX_MEAN_ID_STEP * values.length &&
+    values.every((value, row) => row === 0 || value > values[row - 1])
   )
 }
 
-/** Also recognizes the names that pandas and R give to a saved index. */
+/** Returns whether a column is named like an id, or as pandas and R name a saved index. */
 export const isNamedAsId = (name: string): boolean =>
   ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) ||
   /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
@@ -161,6 +167,7 @@ function isShuffledId(name: string, values: Float64Array): boolean {
   )
   if (distinctCount <= MAX_INTEGER_CATEGORIES) return false
   if (/(?:^|[\s_.-])(?:id|ID|Id)$|[a-z]I[dD]$|^Unnamed: 0$/.test(name)) return true
+  // The number of equal pairs among uniformly random integers of this range (the birthday problem).
   const expectedRepeats =
     (length * length) / (2 * (presentValues[length - 1] - presentValues[0] + 1))
   return distinctCount === length && (isNamedAsId(name) || expectedRepeats >= MIN_EXPECTED_REPEATS)

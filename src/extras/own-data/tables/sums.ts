@@ -18,6 +18,8 @@ import {
   toNameKey,
 } from './table.ts'
 
+/** A numeric column has three sums: its count, its sum and its sum of squares. */
+const MOMENT_COUNT = 3
 /** The fixed-point number that stands for 1. */
 const FIXED_POINT_ONE = 1n << 64n
 
@@ -55,9 +57,11 @@ export function computeTableSums(
   const { rows, columns: labeledColumns } = selectLabeledRows(table, label)
   const findColumn = createNameLookup(labeledColumns)
   const findOutlinedColumn = createNameLookup(getTableOutline(table).columns)
-  const parts = [label, ...columns].flatMap((column) => {
+  const columnSums = [label, ...columns].flatMap((column) => {
     if (column.kind !== 'category') {
       const values = readColumnNumbers(findColumn(column.name), rows, column.unit)
+      // Outliers are clipped, except in the label and under the legacy rules, which have no
+      // version.
       return computeMoments(version && column !== label ? winsorizeOutliers(values) : values)
     }
     const listedKeys = new Set(findOutlinedColumn(column.name)?.categories?.map(toNameKey))
@@ -68,7 +72,7 @@ export function computeTableSums(
       BigInt(listedKeys.has(toNameKey(name)) ? counts[code] : 0),
     )
   })
-  return [BigInt(rows), ...parts]
+  return [BigInt(rows), ...columnSums]
 }
 
 /**
@@ -77,17 +81,17 @@ export function computeTableSums(
  */
 function computeMoments(cells: Float64Array): bigint[] {
   // Plain loops are used for speed, because this blocks the page.
-  const first = cells.find((value) => !Number.isNaN(value))
-  if (first === undefined) return [0n, 0n, 0n]
+  const firstValue = cells.find((value) => !Number.isNaN(value))
+  if (firstValue === undefined) return [0n, 0n, 0n]
   let presentCount = 0
   let offsetSum = 0
   let squares = 0
   for (let row = 0; row < cells.length; row++)
     if (!Number.isNaN(cells[row])) {
       presentCount++
-      offsetSum += cells[row] - first
+      offsetSum += cells[row] - firstValue
     }
-  const mean = first + offsetSum / presentCount
+  const mean = firstValue + offsetSum / presentCount
   for (let row = 0; row < cells.length; row++)
     if (!Number.isNaN(cells[row])) squares += (cells[row] - mean) * (cells[row] - mean)
   const [count, center] = [BigInt(presentCount), toFixedPoint(mean)]
@@ -99,8 +103,8 @@ function computeMoments(cells: Float64Array): bigint[] {
   ]
 }
 
-export const addTableSums = (parts: readonly bigint[][]): bigint[] =>
-  parts[0].map((_, i) => parts.reduce((total, part) => total + part[i], 0n))
+export const addTableSums = (sumsByTable: readonly bigint[][]): bigint[] =>
+  sumsByTable[0].map((_, i) => sumsByTable.reduce((total, tableSums) => total + tableSums[i], 0n))
 
 const roundToDigits = (value: number, digits: number) => Number(value.toPrecision(digits))
 
@@ -110,14 +114,14 @@ const roundToDigits = (value: number, digits: number) => Number(value.toPrecisio
  * @throws LabError `dataset` if nothing is left to learn
  */
 export function buildTableLayout(selection: ColumnSelection, sums: readonly bigint[]): TableLayout {
-  const rows = Number(sums[0])
+  const rowCount = Number(sums[0])
   let offset = 1
   const [label, ...columns] = [selection.label, ...selection.columns].map(
     (column): ColumnLayout | null => {
       const { name } = column
       const columnSums = sums.slice(
         offset,
-        offset + (column.kind === 'category' ? column.categories.length : 3),
+        offset + (column.kind === 'category' ? column.categories.length : MOMENT_COUNT),
       )
       offset += columnSums.length
       if (column.kind === 'category') {
@@ -128,7 +132,7 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
               name,
               kind,
               categories,
-              shares: columnSums.map((count) => roundToDigits(Number(count) / rows, 3)),
+              shares: columnSums.map((count) => roundToDigits(Number(count) / rowCount, 3)),
             }
       }
       const [count, total, squares] = columnSums
@@ -137,7 +141,7 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
         Math.sqrt(Number((squares * count - total * total) / (count * count))) /
         Number(FIXED_POINT_ONE)
       const mean = Number(total / count) / Number(FIXED_POINT_ONE)
-      const hasGaps = rows - Number(count) >= MIN_ROWS_PER_CATEGORY
+      const hasGaps = rowCount - Number(count) >= MIN_ROWS_PER_CATEGORY
       return deviation > 0
         ? {
             name,
@@ -160,7 +164,7 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
     throw new LabError('dataset', 'Each column to learn from is the same in all rows.')
   return {
     ...(selection.version && { version: selection.version }),
-    rows,
+    rows: rowCount,
     label,
     columns: varyingColumns,
   }

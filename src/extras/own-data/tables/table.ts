@@ -1,6 +1,7 @@
 /*
  * The table type, independent of any file format: columns of numbers, dates or categories. They are
- * stored in typed arrays, because there may be a million rows.
+ * stored in typed arrays, because there may be a million rows. Throughout, `rows` is a number of
+ * rows.
  */
 
 import { foldName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'

@@ -32,7 +32,7 @@ export const DEFAULT_TEMPERATURE = 0.5
  */
 const INVISIBLE_CHARACTER = /[^\P{C}\n]/u
 
-const NEW_LINE = 10
+const NEW_LINE_TOKEN = 10
 /** The text of each token. */
 const tokenTexts = Array.from({ length: 256 }, (_, token) => detokenize(Uint8Array.of(token)))
 
@@ -50,8 +50,8 @@ export async function* continueText(
   { temperature = DEFAULT_TEMPERATURE, seed = 0 }: SamplingOptions = {},
 ): AsyncGenerator<string> {
   const model = buildTrainedModel(trainedModel)
-  const { name, positions } = model
-  if (positions === 1)
+  const { name, positions: contextLength } = model
+  if (contextLength === 1)
     throw new LabError(
       'model',
       `${name} learns images; only a model of text, such as gpt-tiny, can continue one`,
@@ -63,26 +63,26 @@ export async function* continueText(
   const detokenizeNext = createDetokenizer()
   const { tokens, requiredPrefix } = tokenizePrompt(prompt)
   let logits = new Float64Array()
-  let pendingTokens = tokens.slice(-positions)
-  for (let isFirst = true; ; isFirst = false) {
+  let pendingTokens = tokens.slice(-contextLength)
+  for (let isFirstToken = true; ; isFirstToken = false) {
     for (const token of pendingTokens) {
       logits = decoder.feed(token)
       await yieldToMessages()
     }
-    if (isFirst)
+    if (isFirstToken)
       logits = logits.map((logit, token) =>
         tokenTexts[token].startsWith(requiredPrefix) ? logit : Number.NEGATIVE_INFINITY,
       )
     const nextToken = sampleToken(logits, temperature, random.uniform())
-    const text = isFirst
+    const text = isFirstToken
       ? detokenizeNext(nextToken).slice(requiredPrefix.length)
       : detokenizeNext(nextToken)
     for (const character of text) yield character.replace(INVISIBLE_CHARACTER, '\u{FFFD}')
     tokens.push(nextToken)
     pendingTokens = [nextToken]
-    if (decoder.tokenCount === positions) {
+    if (decoder.tokenCount === contextLength) {
       decoder.tokenCount = 0
-      pendingTokens = tokens.slice(-positions / 2)
+      pendingTokens = tokens.slice(-contextLength / 2)
     }
   }
 }
@@ -98,7 +98,7 @@ function tokenizePrompt(prompt: string): { tokens: number[]; requiredPrefix: str
   // A token that is only part of a character has no text, and stays.
   const requiredPrefix = lastText === '\ufffd' ? '' : lastText
   if (requiredPrefix) tokens.pop()
-  return { tokens: tokens.length > 0 ? tokens : [NEW_LINE], requiredPrefix }
+  return { tokens: tokens.length > 0 ? tokens : [NEW_LINE_TOKEN], requiredPrefix }
 }
 
 /**

@@ -21,7 +21,10 @@ const digitTokens = tokenize('0123456789')
  * Returns the rank of the canary's code among all possible codes, by their probability after the
  * prefix.
  */
-export function measureExposure(trainedModel: TrainedModel, { beginning, code }: Canary): Exposure {
+export function measureExposure(
+  trainedModel: TrainedModel,
+  { beginning: prefix, code }: Canary,
+): Exposure {
   const model = buildTrainedModel(trainedModel)
   const decoder = new IncrementalDecoder(model, trainedModel.weights)
   /** Reads a token, and returns the probability of each digit after it. */
@@ -33,7 +36,8 @@ export function measureExposure(trainedModel: TrainedModel, { beginning, code }:
     return Array.from(digitTokens, (digit) => weights[digit] / sum)
   }
   let firstDigitProbabilities: number[] = []
-  for (const token of tokenize(beginning).slice(code.length - model.positions))
+  // Only as much of the prefix is fed as leaves room for the code in the model's context.
+  for (const token of tokenize(prefix).slice(code.length - model.positions))
     firstDigitProbabilities = feedToken(token)
   const prefixLength = decoder.tokenCount
 
@@ -69,7 +73,7 @@ export function measureExposure(trainedModel: TrainedModel, { beginning, code }:
     }, 0)
   return {
     rank: 1 + countLikelierCodes(0, 1, firstDigitProbabilities),
-    codes: codeDigits.reduce((codes) => 10 * codes, 1),
+    codes: codeDigits.reduce((codeCount) => 10 * codeCount, 1),
   }
 }
 
@@ -77,5 +81,5 @@ export function measureExposure(trainedModel: TrainedModel, { beginning, code }:
  * Returns the exposure in bits: log2(codes) - log2(rank). For a random code that the model has
  * never seen, it is 1.4 on average.
  */
-export const computeExposureBits = ({ rank, codes }: Exposure): number =>
-  ln(codes / rank) / Math.LN2
+export const computeExposureBits = ({ rank, codes: codeCount }: Exposure): number =>
+  ln(codeCount / rank) / Math.LN2

@@ -10,7 +10,7 @@ const CONFIDENCE_MARGIN = 1.15
 const MAX_UNLIKELY_SHARE = 0.05
 /**
  * Signs of a wrong encoding: a capital inside a word, a symbol between two letters, or a control
- * character. Nothing matches in Chinese, where symbols do follow letters.
+ * character. Only letters that have a case count, because symbols do stand between Chinese ones.
  */
 const UNLIKELY_CHARACTER =
   /(?<=\p{Ll})\p{Lu}(?=\p{Ll})|(?<=[\p{Lu}\p{Ll}])[^\p{L}\p{M}\p{N}\p{Z}\p{ASCII}’‘´…–—·\xad](?=[\p{Lu}\p{Ll}])|[\x80-\x9f]|[ªº](?=\p{L})/gu
@@ -49,12 +49,14 @@ export async function guessLegacyEncoding(
 ): Promise<string | null> {
   const [, languageEncoding] =
     CODE_PAGES_BY_LANGUAGE.find(([pattern]) => pattern.test(language)) ?? []
-  const words =
+  // First try the code page of the user's language. It fits if most runs of non-ASCII characters
+  // touch no Latin letter.
+  const nonAsciiWords =
     (languageEncoding &&
       decodeIfPlausible(languageEncoding, decode)?.match(/[a-z]?\P{ASCII}+[a-z]?/giu)) ||
     []
-  const nativeWords = words.filter((word) => !/[a-z\ufffd]/i.test(word))
-  if (languageEncoding && 2 * nativeWords.length > words.length) return languageEncoding
+  const nativeWords = nonAsciiWords.filter((word) => !/[a-z\ufffd]/i.test(word))
+  if (languageEncoding && 2 * nativeWords.length > nonAsciiWords.length) return languageEncoding
   const { analyse } = await import('chardet')
   const guesses = analyse(lines).map(({ name, confidence }) => ({
     encoding: WINDOWS_SUPERSETS[name] ?? name,

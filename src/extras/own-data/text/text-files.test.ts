@@ -68,7 +68,7 @@ it('returns the reason why a file is unusable', async () => {
   for (const [file, content] of files) {
     const why = await openTextFile(new Blob([content]))
     if (typeof why !== 'string') throw new Error(`${file} was read`)
-    leftOut.push({ file, why })
+    leftOut.push({ file, reason: why })
   }
   expect(describeLeftOutTexts(leftOut)).toEqual([
     'Left out rich.txt, page.txt, unicode-page.txt, paper.txt, word.txt and 1 more, which have formatting. Save them as plain text (.txt)',

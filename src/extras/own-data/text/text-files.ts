@@ -30,7 +30,7 @@ type TextRejection =
 
 export interface LeftOutText {
   file: string
-  why: TextRejection
+  reason: TextRejection
 }
 
 /** A file whose text can be read. */
@@ -144,6 +144,7 @@ export async function* iterateStream<Chunk>(
   }
 }
 
+const LINE_FEED = 10
 /** The encoding is guessed from at most this many bytes. */
 const MAX_SAMPLE_BYTES = 65_536
 
@@ -161,9 +162,9 @@ async function readNonAsciiLines(file: Blob): Promise<Uint8Array> {
     buffer = concatBytes(buffer, chunk)
     let start = 0
     for (
-      let end = buffer.indexOf(10);
+      let end = buffer.indexOf(LINE_FEED);
       end >= 0 && byteCount < MAX_SAMPLE_BYTES;
-      end = buffer.indexOf(10, start)
+      end = buffer.indexOf(LINE_FEED, start)
     ) {
       addLine(buffer.subarray(start, end + 1))
       start = end + 1
@@ -197,8 +198,10 @@ const REJECTION_CLAUSES = {
  * what to do.
  */
 export function describeLeftOutTexts(leftOut: readonly LeftOutText[]): string[] {
-  return Object.entries(REJECTION_CLAUSES).flatMap(([reason, [singular, plural]]) => {
-    const files = leftOut.filter(({ why }) => why === reason).map(({ file }) => truncateText(file))
+  return Object.entries(REJECTION_CLAUSES).flatMap(([rejection, [singular, plural]]) => {
+    const files = leftOut
+      .filter(({ reason }) => reason === rejection)
+      .map(({ file }) => truncateText(file))
     return files.length === 0
       ? []
       : [`Left out ${formatNameList(files)}, ${files.length === 1 ? singular : plural}`]

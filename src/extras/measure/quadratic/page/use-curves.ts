@@ -38,7 +38,8 @@ function getCacheKey(
 }
 
 /**
- * Returns the curves of an experiment in its order, each as soon as it is computed.
+ * Returns the curves of an experiment, in the order in which it lists them. Each appears as soon as
+ * it is computed.
  * @param experiment null keeps the current curves
  */
 export function useCurves(experiment: Experiment | null): CurvesState {
@@ -74,6 +75,7 @@ export function useCurves(experiment: Experiment | null): CurvesState {
         const computedCurve = await runCurve(experiment, curve, controller.signal)
         if (controller.signal.aborted) return
         cache.set(getCacheKey(experiment, curve), { experiment, curve: computedCurve })
+        // A Map iterates in the order of insertion, so the oldest curves are evicted first.
         for (const oldestKey of cache.keys())
           if (cache.size > MAX_CACHED_CURVES) cache.delete(oldestKey)
         publishCurves(i + 1 < missingCurves.length)

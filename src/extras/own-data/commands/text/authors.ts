@@ -96,7 +96,7 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
     // `openTextFile` returns a string as the reason why a file is unusable. 'other name' means that
     // it is not named like a text.
     if (text !== 'other name') allAuthorNames.add(name)
-    if (typeof text === 'string') leftOut.push({ file, why: text })
+    if (typeof text === 'string') leftOut.push({ file, reason: text })
     else {
       if (text.guessedEncoding !== null)
         guessedEncodings.push({ file, encoding: text.guessedEncoding })

@@ -47,7 +47,7 @@ export function Columns() {
   const isNumber = choice.isNumber ?? match.selection?.label.kind === 'number'
   // columns that some tables lack, or in which the tables have different kinds
   const mismatchedColumns = match.leftOut.filter(
-    ({ why }) => why === 'lacking' || why === 'differs',
+    ({ cause }) => cause === 'lacking' || cause === 'differs',
   )
   return (
     <Card title={words.title} help={words.help} gap={10}>
@@ -138,7 +138,7 @@ function FeatureColumnList({
   )
   const findColumn = createNameLookup<SelectedColumn | LeftOutColumn>([
     ...match.usedColumns,
-    ...match.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
+    ...match.leftOut.filter(({ cause }) => cause !== 'lacking' && cause !== 'differs'),
   ])
   const columns = [...new Set(columnsInOrder.flatMap(({ name }) => findColumn(name) ?? []))]
   const setColumnUsed = (name: string, isUsed: boolean) => {
@@ -152,7 +152,7 @@ function FeatureColumnList({
     })
   }
   const describe = (column: SelectedColumn | LeftOutColumn) => {
-    if ('why' in column) return column.reason
+    if ('cause' in column) return column.reason
     return column.kind === 'category'
       ? words.categories(column.categories)
       : (rangeByKey.get(toNameKey(column.name)) ?? words.kindNames[column.kind])
@@ -173,7 +173,7 @@ function FeatureColumnList({
               </>
             }
             checked={'kind' in column}
-            disabled={'why' in column && column.why !== 'ignored' && column.why !== 'id'}
+            disabled={'cause' in column && column.cause !== 'ignored' && column.cause !== 'id'}
             onChange={({ currentTarget }) => setColumnUsed(column.name, currentTarget.checked)}
           />
         ))}

@@ -115,7 +115,7 @@ export async function readChosenFiles(source: ChosenFiles): Promise<boolean> {
     missing,
     notMissing,
     types,
-    controls: tableTexts.controls,
+    optionNames: tableTexts.controls,
     isLegacy: !version,
   }
   useOwnTable.setState({ progress: 0, problem: null })

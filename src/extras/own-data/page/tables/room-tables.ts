@@ -127,7 +127,7 @@ export async function agreeOnLayout(
   tab: Tab,
   simulatedWorkers: number | null,
 ): Promise<TableLayout> {
-  if (simulatedWorkers === null) return getTableSums(tab).agree()
+  if (simulatedWorkers === null) return getTableSums(tab).agreeOnLayout()
   const { tabTable } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
   if (!tabTable || !choice) throw new RunRefused(tableTexts.noTable)

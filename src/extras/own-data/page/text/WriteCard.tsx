@@ -109,11 +109,11 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         // come.
         <section className="written" dir="auto" aria-label={words.written} aria-busy={isWriting}>
           <span className="dim">{text.beginning}</span>
-          {text.continued}
+          {text.continuation}
         </section>
       )}
       <p className="visually-hidden" role="status">
-        {isWriting ? words.isWriting : text && words.done(text.continued.length)}
+        {isWriting ? words.isWriting : text && words.done(text.continuation.length)}
       </p>
     </Card>
   )

@@ -115,7 +115,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
     if (size > MAX_BYTES_PER_CHARACTER * MAX_CHARACTERS) tooLongFiles.push(name)
     else {
       const openedText = await openTextFile(await open(), isInFolder ? name : undefined)
-      if (typeof openedText === 'string') leftOut.push({ file: name, why: openedText })
+      if (typeof openedText === 'string') leftOut.push({ file: name, reason: openedText })
       else {
         if (openedText.guessedEncoding !== null)
           guessedEncodings.push({ file: name, encoding: openedText.guessedEncoding })
@@ -146,7 +146,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   let remainingCharacters = MAX_CHARACTERS - countCharacters(ownTexts)
   for (const { name, text } of newTexts) {
     if (keptFiles.some((other) => other.text.trim() === text.trim()))
-      leftOut.push({ file: name, why: 'there already' })
+      leftOut.push({ file: name, reason: 'there already' })
     else if (text.length > remainingCharacters) tooLongFiles.push(name)
     else {
       keptFiles.push({ name: makeUniqueName(name, keptFiles), text })

@@ -30,6 +30,7 @@ const REPORT_EVERY_MS = 400
  */
 export function startOwnTextsSync(tab: Tab): void {
   const { coordinator } = tab
+  /** When a run on the room's texts finishes, its model goes to the tabs that did not train. */
   useLab.subscribe(({ run }, previous) => {
     if (
       run?.phase !== 'finished' ||
@@ -38,15 +39,15 @@ export function startOwnTextsSync(tab: Tab): void {
       run.config.dataset !== 'own-texts'
     )
       return
-    const current = useInsight.getState()
-    const [reportedModels] = current.runId === run.id ? current.models.values() : []
+    const runModels = useInsight.getState()
+    const [reportedModels] = runModels.runId === run.id ? runModels.models.values() : []
     if (reportedModels) getModelRelay(tab).share(buildShownModel(run, reportedModels.averaged))
   })
 
   const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.storedDataName)
   let announcedPassages: number | null = null
   const announcePassages = throttle(REPORT_EVERY_MS, () => {
-    // Texts are not announced while this tab does not collect.
+    // null tells the room that this tab does not collect texts.
     const passages = isCollecting(useLab.getState()) ? countPassages(useOwnTexts.getState()) : null
     if (passages !== announcedPassages) coordinator.updateAbout({ passages })
     announcedPassages = passages
@@ -61,8 +62,8 @@ export function startOwnTextsSync(tab: Tab): void {
   })
   tabStore.get().then(
     (storedTexts) =>
-      storedTexts && useOwnTexts.setState((current) => mergeTexts(storedTexts, current)),
-    // The user hears of it when texts cannot be stored.
+      storedTexts && useOwnTexts.setState((currentTexts) => mergeTexts(storedTexts, currentTexts)),
+    // A failed read is only logged. If the storage is broken, the user is told when saving fails.
     logIgnored('storage', 'reading stored texts'),
   )
   useLab.subscribe((state, previous) => {

@@ -46,16 +46,16 @@ export function startTextSampling(writeText = generateTextInThread): void {
   let pausedUntilMs = 0
   let timer: ReturnType<typeof setTimeout> | undefined
   const generateNextSample = async () => {
-    const { runId: id, models } = useInsight.getState()
+    const { runId: modelsRunId, models } = useInsight.getState()
     const run = getLiveRun()
     // A tab in a room has only its own worker. In a simulation, worker 0 is used, even if another
-    // is ready first.
+    // worker reports its models first.
     const latestModels = run?.simulation ? models.get(0) : [...models.values()][0]
     if (
       !latestModels ||
       latestModels === sampledModels ||
       !run ||
-      run.id !== id ||
+      run.id !== modelsRunId ||
       !isText(run.config.dataset) ||
       isWriting ||
       document.hidden

@@ -14,14 +14,14 @@ import {
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
 import { MAX_GENERATED_CHARACTERS } from '../../text/generated-words.ts'
 import { generateTextInThread } from '../threads.ts'
-import { writingTexts as words } from './texts.ts'
+import { writingTexts } from './texts.ts'
 
 interface WritingState {
   /** the prompt; null until the user types one */
   beginning: string | null
   temperature: number
   /** null before the first text */
-  text: { beginning: string; continued: string } | null
+  text: { beginning: string; continuation: string } | null
   isWriting: boolean
   /** a model from a file */
   openedModel: { name: string; trained: TrainedModel } | null
@@ -46,32 +46,38 @@ let abortController = new AbortController()
 export const stopWriting = (): void => abortController.abort()
 
 /** Continues a prompt with a new random seed. */
-export async function startWriting(trained: TrainedModel, beginning: string): Promise<void> {
+export async function startWriting(trainedModel: TrainedModel, beginning: string): Promise<void> {
   const { temperature } = useWriting.getState()
   abortController = new AbortController()
-  useWriting.setState({ text: { beginning, continued: '' }, isWriting: true })
+  useWriting.setState({ text: { beginning, continuation: '' }, isWriting: true })
   const appendWord = (word: string) =>
     useWriting.setState(({ text }) => ({
-      text: { beginning, continued: (text?.continued ?? '') + word },
+      text: { beginning, continuation: (text?.continuation ?? '') + word },
     }))
   const [seed] = crypto.getRandomValues(new Uint32Array(1))
   try {
     await generateTextInThread(
-      { trained, beginning, temperature, seed, maxCharacters: MAX_GENERATED_CHARACTERS },
+      {
+        trained: trainedModel,
+        beginning,
+        temperature,
+        seed,
+        maxCharacters: MAX_GENERATED_CHARACTERS,
+      },
       appendWord,
       abortController.signal,
     )
   } catch (error) {
-    addToLog('error', words.failed(getErrorMessage(error)))
+    addToLog('error', writingTexts.failed(getErrorMessage(error)))
   }
   useWriting.setState({ isWriting: false })
 }
 
 /** Selects a language model from a file. */
-export function openLanguageModel(trained: TrainedModel, name: string): void {
-  if (!isTextModel(trained.model))
-    throw new LabError('model', words.notALanguageModel(trained.model))
-  useWriting.setState({ openedModel: { name, trained }, selectedModel: OPENED_MODEL })
+export function openLanguageModel(trainedModel: TrainedModel, name: string): void {
+  if (!isTextModel(trainedModel.model))
+    throw new LabError('model', writingTexts.notALanguageModel(trainedModel.model))
+  useWriting.setState({ openedModel: { name, trained: trainedModel }, selectedModel: OPENED_MODEL })
 }
 
 export const updateWriting = (
@@ -82,9 +88,9 @@ export const updateWriting = (
  * Receives the model of a run in which this tab did not train, so that it can generate text too. A
  * tab that joined after the run treats it like a model from a file.
  */
-export function receiveLanguageModel(trained: TrainedModel): void {
+export function receiveLanguageModel(trainedModel: TrainedModel): void {
   const { run } = useLab.getState()
-  const { weights } = trained
+  const { weights } = trainedModel
   if (run?.config.dataset === 'own-texts' && run.phase !== 'replay' && !run.simulation)
     addInsight(run.id, {
       type: 'models',
@@ -93,5 +99,5 @@ export function receiveLanguageModel(trained: TrainedModel): void {
       own: weights,
       averaged: weights,
     })
-  else openLanguageModel(trained, words.averagedModel)
+  else openLanguageModel(trainedModel, writingTexts.averagedModel)
 }

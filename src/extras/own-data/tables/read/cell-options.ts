@@ -27,8 +27,8 @@ export interface CellOptions {
   keep?: readonly string[]
   types?: readonly { name: string; type: ColumnType }[]
   /** the names by which notes refer to these options */
-  controls?: OptionNames
-  /** as in `Table` */
+  optionNames?: OptionNames
+  /** whether to read by the older rules, which runs of `pipelineVersion` 5 need */
   isLegacy?: boolean
 }
 
@@ -59,9 +59,11 @@ export function findDeclaredType(
 }
 
 export function createColumnBuilder(name: string, options: CellOptions): ColumnBuilder {
-  const isKept = options.keep?.some((keptName) => toNameKey(keptName) === toNameKey(name))
+  const staysCategorical = options.keep?.some(
+    (listedName) => toNameKey(listedName) === toNameKey(name),
+  )
   return new ColumnBuilder(name, {
-    isKept,
+    staysCategorical,
     type: findDeclaredType(name, options),
     isLegacy: options.isLegacy,
   })
@@ -75,7 +77,7 @@ export function finishColumns(
   builders: readonly ColumnBuilder[],
   rows: number,
   separator: string | null,
-  { missing = [], notMissing = [], controls = flagOptionNames }: CellOptions,
+  { missing = [], notMissing = [], optionNames = flagOptionNames }: CellOptions,
 ): { columns: Column[]; notes: string[] } {
   const notes: string[] = []
   const missingMarkers = new Set<string>()
@@ -96,7 +98,7 @@ export function finishColumns(
     )
     if (possibleCategory && column.kind === 'category')
       notes.push(
-        `If ${possibleCategory} is a category of ${truncateText(column.name)}, keep it with ${controls.notMissing}.`,
+        `If ${possibleCategory} is a category of ${truncateText(column.name)}, keep it with ${optionNames.notMissing}.`,
       )
     return column
   })

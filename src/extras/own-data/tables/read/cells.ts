@@ -167,7 +167,10 @@ function parseDate(cellText: string): ParsedCell | null {
     return days === null ? null : { format, value: days + (time ? toHours(time) / 24 : 0) }
   }
   let parts = YEAR_FIRST.exec(text)
-  if (parts) return buildDate(CellFormat.date, parts[1], parts[3], parts[4])
+  if (parts) {
+    const [, year, _separator, month, day] = parts
+    return buildDate(CellFormat.date, year, month, day)
+  }
   parts = YEAR_LAST.exec(text)
   if (parts) {
     const [, first, separator, second, year] = parts
@@ -182,11 +185,19 @@ function parseDate(cellText: string): ParsedCell | null {
     )
   }
   parts = ONLY_MONTH.exec(text)
-  if (parts) return buildDate(CellFormat.date, parts[1], parts[2])
+  if (parts) {
+    const [, year, month] = parts
+    return buildDate(CellFormat.date, year, month)
+  }
   parts = DAY_AND_NAME.exec(text)
-  if (parts) return buildDate(CellFormat.date, parts[3], findMonth(parts[2]), parts[1])
+  if (parts) {
+    const [, day, monthName, year] = parts
+    return buildDate(CellFormat.date, year, findMonth(monthName), day)
+  }
   parts = NAME_AND_DAY.exec(text)
-  return parts && buildDate(CellFormat.date, parts[3], findMonth(parts[1]), parts[2])
+  if (!parts) return null
+  const [, monthName, day, year] = parts
+  return buildDate(CellFormat.date, year, findMonth(monthName), day)
 }
 
 /** As in Excel, 29 is 2029 and 30 is 1930. */
@@ -250,8 +261,8 @@ export function formatCell(cell: Cell): string {
 }
 
 /**
- * "None" and "unknown" are not among these, because they are often answers. The second half is what
- * spreadsheets show for a failed formula.
+ * The usual spellings of a missing value, followed by the error codes that spreadsheets show for a
+ * failed formula. "None" and "unknown" are not among them, because they are often real answers.
  */
 const MISSING_MARKER =
   /^(?:|n[./]?a\.?|nan|nat|null|<na>|\\n|k\.?a\.?|n\.[dv]\.?|missing|\(blank\)|[-–—−]+|\?+|\.+|#+|#(?:n\/?[adv]|nv|div\/0|value|wert|valeur|ref|bezug|name|nom|num|zahl|nombre|null|spill|calc)[!?]?|err:\d+)$/

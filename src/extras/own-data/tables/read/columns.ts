@@ -28,6 +28,8 @@ const MAX_WORDS = 1_000
  * fewer, it may hold categories such as 1, 2, 3+.
  */
 const MAX_CATEGORY_LIKE_VALUES = 12
+/** A measurement may consist mostly of remarks, if there are at most this many different ones. */
+const MAX_DISTINCT_REMARKS = 3
 /** A column needs this many filled cells to count as free text because its words do not repeat. */
 const MIN_CELLS_FOR_TEXT = 8
 /** Stands for a word beyond the first MAX_WORDS. */
@@ -78,24 +80,24 @@ export class ColumnBuilder {
   /** the sum of the numbers so far, by which a row of totals is recognized */
   sum = 0
   private formats = new Uint8Array(64)
-  /** For a word, its position in `words`. */
+  /** The value of each cell. For a word, that is its position in `words`. */
   private values = new Float64Array(64)
   private readonly words = new Map<string, number>()
   /** the text of the first ambiguous cell, or '' */
   private firstAmbiguousCell = ''
 
-  private readonly isKept: boolean
+  private readonly staysCategorical: boolean
   private readonly quantities: QuantityCollector | null
 
   /**
-   * @param rules `isKept`: its words stay categories, however many there are. `type`: the type that
+   * @param rules `staysCategorical`: its words stay categories, however many there are. `type`: the type that
    * the user has declared. `isLegacy`: as in `Table`
    */
   constructor(
     readonly name: string,
-    private readonly rules: { isKept?: boolean; type?: ColumnType; isLegacy?: boolean },
+    private readonly rules: { staysCategorical?: boolean; type?: ColumnType; isLegacy?: boolean },
   ) {
-    this.isKept = Boolean(rules.isKept) || rules.type === 'category'
+    this.staysCategorical = Boolean(rules.staysCategorical) || rules.type === 'category'
     this.quantities = rules.isLegacy || rules.type === 'category' ? null : new QuantityCollector()
   }
 
@@ -181,8 +183,9 @@ export class ColumnBuilder {
     const { name, formats, rules } = this
     if (rules.isLegacy || rules.type) return null
     const words = [...this.words.keys()]
-    const first = formats.findIndex((format) => format !== CellFormat.empty)
-    const tick = first < 0 ? '' : (this.readCellText(first, words) ?? '').toLowerCase()
+    const firstFilledRow = formats.findIndex((format) => format !== CellFormat.empty)
+    const tick =
+      firstFilledRow < 0 ? '' : (this.readCellText(firstFilledRow, words) ?? '').toLowerCase()
     if (!isTickMark(tick) || !formats.includes(CellFormat.empty)) return null
     if (
       formats.some(
@@ -218,7 +221,8 @@ export class ColumnBuilder {
   }
 
   private addWord(word: string): number {
-    if (this.words.size >= MAX_WORDS && !this.isKept && !isMissingMarker(word)) return UNLISTED
+    if (this.words.size >= MAX_WORDS && !this.staysCategorical && !isMissingMarker(word))
+      return UNLISTED
     // The word is copied, because a substring would keep the whole chunk of the file in memory.
     this.words.set(structuredClone(word), this.words.size)
     return this.words.size - 1
@@ -304,13 +308,16 @@ export class ColumnBuilder {
   private buildColumn(notes: string[]): Column {
     const { name, formats, values, counts } = this
     const { type } = this.rules
-    const [numbers, dates] = [this.countCells(isNumberFormat), this.countCells(isDateFormat)]
-    const filledCount = numbers + dates + counts[CellFormat.word]
+    const [numberCount, dateCount] = [
+      this.countCells(isNumberFormat),
+      this.countCells(isDateFormat),
+    ]
+    const filledCount = numberCount + dateCount + counts[CellFormat.word]
     if (filledCount === 0) return { name, kind: 'text' }
-    const holdsDates = type ? type === 'date' : dates > numbers
+    const holdsDates = type ? type === 'date' : dateCount > numberCount
     const kind = holdsDates ? 'date' : 'number'
     const isOfKind = holdsDates ? isDateFormat : isNumberFormat
-    const matchingCount = holdsDates ? dates : numbers
+    const matchingCount = holdsDates ? dateCount : numberCount
     // Strays are the filled cells that are not of this kind.
     const strayCount = filledCount - matchingCount
     const words = [...this.words.keys()]
@@ -324,11 +331,11 @@ export class ColumnBuilder {
     }
     const isMeasurement =
       distinctValues.size > MAX_CATEGORY_LIKE_VALUES &&
-      (matchingCount >= strayCount || strayTexts.size <= 3)
+      (matchingCount >= strayCount || strayTexts.size <= MAX_DISTINCT_REMARKS)
     // Strays are typing errors if they are at most 2% of the cells, or at most 20% and all
     // distinct.
     const areTypos =
-      !this.isKept &&
+      !this.staysCategorical &&
       (50 * strayCount <= filledCount ||
         (5 * strayCount <= filledCount && strayCount === strayTexts.size))
     const holdsCategories = type
@@ -368,34 +375,38 @@ export class ColumnBuilder {
     notes: string[],
   ): Column {
     const { name, formats } = this
-    const cells = new Map<string, number>()
+    const countByText = new Map<string, number>()
     for (let row = 0; row < formats.length; row++) {
       if (formats[row] === CellFormat.empty) continue
       const text = this.readCellText(row, words)
-      if (text === undefined || (cells.size > MAX_WORDS && !this.isKept))
+      if (text === undefined || (countByText.size > MAX_WORDS && !this.staysCategorical))
         return { name, kind: 'text' }
-      cells.set(text, (cells.get(text) ?? 0) + 1)
+      countByText.set(text, (countByText.get(text) ?? 0) + 1)
     }
     const normalize = this.rules.isLegacy ? String : normalizeSpelling
-    const groups = new Map<string, { name: string; spellings: string[]; cells: number }>()
-    for (const [text, count] of [...cells].sort(
+    const groups = new Map<string, { name: string; spellings: string[]; cellCount: number }>()
+    for (const [text, count] of [...countByText].sort(
       ([a, countA], [b, countB]) => countB - countA || (a < b ? -1 : 1),
     )) {
       const normalizedText = normalize(text)
       const group = groups.get(toNameKey(normalizedText)) ?? {
         name: normalizedText.normalize().replace(/\s+/g, ' '),
         spellings: [],
-        cells: 0,
+        cellCount: 0,
       }
       group.spellings.push(text)
-      group.cells += count
+      group.cellCount += count
       groups.set(toNameKey(normalizedText), group)
     }
-    const singletonCount = [...groups.values()].filter((group) => group.cells === 1).length
-    if (!this.isKept && filledCount >= MIN_CELLS_FOR_TEXT && 2 * singletonCount > filledCount)
+    const singletonCount = [...groups.values()].filter((group) => group.cellCount === 1).length
+    if (
+      !this.staysCategorical &&
+      filledCount >= MIN_CELLS_FOR_TEXT &&
+      2 * singletonCount > filledCount
+    )
       return { name, kind: 'text' }
 
-    const respellings = [...cells.keys()]
+    const respellings = [...countByText.keys()]
       .filter((text) => normalize(text) !== text)
       .map((text) => `${quoteValue(text)} as ${quoteValue(normalize(text))}`)
     if (respellings.length > 0)

@@ -16,7 +16,7 @@ const SAMPLE_LENGTH = 65_536
 /** The rows of a larger file are counted first, so that one with too many is refused quickly. */
 const MIN_BYTES_TO_PRECOUNT = 20_000_000
 const CHUNK_BYTES = 2 ** 18
-/** A longer row has a quote that is never closed, or the file is not a table. */
+/** In characters. A longer row has a quote that is never closed, or the file is not a table. */
 const MAX_ROW_LENGTH = 2 ** 21
 
 type Parse = typeof import('csv-parse/browser/esm/sync').parse
@@ -32,12 +32,12 @@ export async function readCsv(
   onProgress: (fraction: number) => void,
 ): Promise<Table> {
   const readWithEncoding = async (encoding?: string) => {
-    const lines =
+    const lineCount =
       file.size > MIN_BYTES_TO_PRECOUNT ? await countLines(streamText(file, () => {}, encoding)) : 0
     return parseTable(
       streamText(file, onProgress, encoding),
       name,
-      (separator) => new TableBuilder(separator, options, lines),
+      (separator) => new TableBuilder(separator, options, lineCount),
     )
   }
   try {
@@ -89,7 +89,7 @@ const [QUOTE, LINE_END, SEMICOLON, BAR, ZERO] = [...'"\n;|0'].map((character) =>
  * far too many.
  */
 async function countLines(chunks: AsyncIterable<string>): Promise<number> {
-  let lines = 0
+  let lineCount = 0
   let [isQuoted, isFilled] = [false, false]
   for await (const chunk of chunks) {
     for (let i = 0; i < chunk.length; i++) {
@@ -97,13 +97,13 @@ async function countLines(chunks: AsyncIterable<string>): Promise<number> {
       if (code >= ZERO) isFilled ||= code !== SEMICOLON && code !== BAR
       else if (code === QUOTE) isQuoted = !isQuoted
       else if (code === LINE_END && isFilled && !isQuoted) {
-        lines++
+        lineCount++
         isFilled = false
       }
     }
-    if (lines > 1.1 * MAX_TABLE_ROWS) break
+    if (lineCount > 1.1 * MAX_TABLE_ROWS) break
   }
-  return lines
+  return lineCount
 }
 
 async function parseTable(
@@ -158,7 +158,7 @@ async function parseTable(
       parseBuffer(buffer.lastIndexOf('\n') + 1)
     if (buffer.length > MAX_ROW_LENGTH) throw createUnfinishedRowError()
   }
-  // Programs from the time of DOS end a file with this character.
+  // Programs from the time of DOS end a file with Ctrl-Z, which is dropped.
   buffer = `${buffer.endsWith('\x1a') ? buffer.slice(0, -1) : buffer}\n`
   const builder = parseBuffer(buffer.length)
   if (buffer !== '') throw createUnfinishedRowError()
@@ -169,24 +169,25 @@ async function parseTable(
  * Replaces the declarations of a Weka (ARFF) file by a CSV header; its rows are CSV already.
  * Returns null for other files.
  */
-function convertArffToCsv(start: string): string | null {
+function convertArffToCsv(fileStart: string): string | null {
   const dataMarker =
-    /^\s*[%@]/.test(start) && /^@relation\s/im.test(start)
-      ? /^@data\s*\n(?:%.*\n+)*/im.exec(start)
+    /^\s*[%@]/.test(fileStart) && /^@relation\s/im.test(fileStart)
+      ? /^@data\s*\n(?:%.*\n+)*/im.exec(fileStart)
       : null
   if (!dataMarker) return null
-  const rows = start.slice(dataMarker.index + dataMarker[0].length)
+  const rows = fileStart.slice(dataMarker.index + dataMarker[0].length)
   if (rows.startsWith('{'))
     throw new TextError('is a sparse ARFF file. Open it in Weka, and save it as CSV')
-  const names = [...start.matchAll(/^[ \t]*@attribute\s+(?:'([^']*)'|"([^"]*)"|([^\s{]+))/gim)].map(
-    ([, a, b, c]) => a ?? b ?? c,
-  )
+  const names = [
+    ...fileStart.matchAll(/^[ \t]*@attribute\s+(?:'([^']*)'|"([^"]*)"|([^\s{]+))/gim),
+  ].map(([, singleQuoted, doubleQuoted, unquoted]) => singleQuoted ?? doubleQuoted ?? unquoted)
   return `sep=,\n${names.map((name) => `"${name.replaceAll('"', '""')}"`).join(',')}\n${rows}`
 }
 
 const unquoteCell = (cell: string) =>
   cell.endsWith('"') ? cell.replace(/^=?"(.*)"$/, '$1').trim() : cell
 
+/** A chunk is binary if it has a NUL, and more than 2 % of it are other control characters. */
 const isBinary = (chunk: string) =>
   chunk.includes('\0') && 50 * (chunk.match(/[^\P{Cc}\0\t\n]/gu)?.length ?? 0) > chunk.length
 
@@ -241,18 +242,19 @@ function splitRecords(
  * Detects the separator. The right one gives most rows the same number of cells, and leaves no
  * other separators in them, except in numbers such as 1,5.
  */
-function detectSeparator(parse: Parse, start: string): string {
+function detectSeparator(parse: Parse, fileStart: string): string {
   const splitRows = (separator: string) =>
-    splitRecords(parse, start, separator).records.filter((cells) =>
+    splitRecords(parse, fileStart, separator).records.filter((cells) =>
       cells.some((cell) => cell !== ''),
     )
   const isValue = (cell: string) => parseCell(cell).format > CellFormat.word
   const scores = SEPARATORS.map((separator) => {
-    const rows = start.includes(separator) ? splitRows(separator) : []
+    const rows = fileStart.includes(separator) ? splitRows(separator) : []
     const rowCountByLength = new Map<number, number>()
     for (const { length } of rows)
       if (length > 1) rowCountByLength.set(length, (rowCountByLength.get(length) ?? 0) + 1)
     const splitRowCount = rows.filter(({ length }) => length > 1).length
+    // A separator must split more than a third of the rows.
     if (3 * splitRowCount <= rows.length) return 0
     const cells = rows.flat()
     const cleanCellCount = cells.filter((cell) => !/[\t;|,]/.test(cell) || isValue(cell)).length

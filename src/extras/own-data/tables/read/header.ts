@@ -16,12 +16,14 @@ import {
 
 /** The start of the table is inferred from this many rows. */
 export const HEADER_SAMPLE_ROWS = 120
+/** The search for the header ends after this many rows of data. */
+const CONCLUSIVE_DATA_ROWS = 3
 /** The header is searched for among this many rows. */
 const MAX_HEADER_POSITION = 40
 
 export interface TableStart {
   /** the index of the header row, or null if there is none */
-  header: number | null
+  headerRow: number | null
   /** the index of the first data row */
   firstDataRow: number
 }
@@ -64,30 +66,35 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
     2 * filledCounts[row] > medianFilledCount ||
     (filledCounts[row] > 1 && 2 * filledCounts[row] === medianFilledCount)
 
-  let header: number | null = null
-  let dataRows = 0
-  for (let row = 0; row < Math.min(rows.length, MAX_HEADER_POSITION) && dataRows < 3; row++) {
+  let headerRow: number | null = null
+  let dataRowCount = 0
+  for (
+    let row = 0;
+    row < Math.min(rows.length, MAX_HEADER_POSITION) && dataRowCount < CONCLUSIVE_DATA_ROWS;
+    row++
+  ) {
     const wordCount = countInValueColumns(row, 'word')
     if (
       wordCount === 0 &&
       countInValueColumns(row, 'value') > 0 &&
       filledCounts[row] >= medianFilledCount
     )
-      dataRows++
+      dataRowCount++
     if (!isWide(row) || wordCount === 0) continue
     // Below a row of data, a few words are more likely typing errors than column names.
-    if (dataRows > 0 && (header !== null || 2 * wordCount <= valueColumns.length)) continue
+    if (dataRowCount > 0 && (headerRow !== null || 2 * wordCount <= valueColumns.length)) continue
     // The row with the most filled cells wins, and among equals the one with the most words.
     if (
-      header === null ||
-      (filledCounts[row] - filledCounts[header] ||
-        wordCount - countInValueColumns(header, 'word')) > 0
+      headerRow === null ||
+      (filledCounts[row] - filledCounts[headerRow] ||
+        wordCount - countInValueColumns(headerRow, 'word')) > 0
     )
-      header = row
+      headerRow = row
   }
-  if (header !== null) {
-    // A row of words right below the header holds the units, and is skipped.
-    const nextRow = header + 1
+  if (headerRow !== null) {
+    // A row of words right below the header holds the units, and is skipped. One word is enough if
+    // the row has nothing outside of the numeric columns.
+    const nextRow = headerRow + 1
     const minUnitWords =
       nextRow < rows.length &&
       countInValueColumns(nextRow, 'word') + countInValueColumns(nextRow, 'missing') ===
@@ -98,18 +105,20 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
       nextRow < rows.length - 1 &&
       countInValueColumns(nextRow, 'word') >= minUnitWords &&
       countInValueColumns(nextRow, 'value') === 0
-    return { header, firstDataRow: hasUnits ? nextRow + 1 : nextRow }
+    return { headerRow, firstDataRow: hasUnits ? nextRow + 1 : nextRow }
   }
-  const first = filledCounts.findIndex((cells, row) =>
+  // No row has words above numbers. The first wide row may still be a header, of years or of unique
+  // words.
+  const firstWideRow = filledCounts.findIndex((cells, row) =>
     valueColumns.length > 0 ? isWide(row) : cells >= medianFilledCount,
   )
   const isHeader =
     valueColumns.length > 0
-      ? isNumberedHeader(valueColumns.map((column) => rows[first].cells[column]))
-      : hasUniqueCells(rows, first)
+      ? isNumberedHeader(valueColumns.map((column) => rows[firstWideRow].cells[column]))
+      : hasUniqueCells(rows, firstWideRow)
   return isHeader
-    ? { header: first, firstDataRow: first + 1 }
-    : { header: null, firstDataRow: first }
+    ? { headerRow: firstWideRow, firstDataRow: firstWideRow + 1 }
+    : { headerRow: null, firstDataRow: firstWideRow }
 }
 
 /**
@@ -126,12 +135,13 @@ function isNumberedHeader(cells: readonly Cell[]): boolean {
   )
 }
 
-function hasUniqueCells(rows: readonly FileRow[], first: number): boolean {
+function hasUniqueCells(rows: readonly FileRow[], firstWideRow: number): boolean {
   const toKey = (cell: Cell = '') => toNameKey(formatCell(cell))
-  const { cells } = rows[first]
+  const { cells } = rows[firstWideRow]
   const repeatedCells = cells.filter(
     (cell, column) =>
-      cell !== '' && rows.slice(first + 1).some((row) => toKey(row.cells[column]) === toKey(cell)),
+      cell !== '' &&
+      rows.slice(firstWideRow + 1).some((row) => toKey(row.cells[column]) === toKey(cell)),
   )
   return 2 * repeatedCells.length < countFilledCells(cells)
 }
@@ -159,7 +169,7 @@ export function buildColumnNames(
       n++
     )
       // Other tabs get a truncated name, so the number must fit within that length.
-      name = `${baseName.slice(0, MAX_CLASS_NAME_LENGTH - 7)} (${n})`
+      name = `${baseName.slice(0, MAX_CLASS_NAME_LENGTH - ' (9999)'.length)} (${n})`
     if (text && name !== text) renamedDuplicates.push(name)
     usedKeys.add(toNameKey(name))
     return name

@@ -56,12 +56,16 @@ export async function readTable(
     options.onProgress?.(maxFraction)
   }
   try {
-    const start = String.fromCharCode(
+    const fileStart = String.fromCharCode(
       ...new Uint8Array(await file.slice(0, 256).arrayBuffer()),
     ).replace(/^\xef\xbb\xbf/, '')
-    const unsupportedFormat = UNSUPPORTED_FORMATS.find(([signature]) => signature.test(start))
-    if (unsupportedFormat) throw new TextError(unsupportedFormat[1])
-    const readFormat = start.startsWith('PK\x03\x04')
+    const unsupportedFormat = UNSUPPORTED_FORMATS.find(([signature]) => signature.test(fileStart))
+    if (unsupportedFormat) {
+      const [, advice] = unsupportedFormat
+      throw new TextError(advice)
+    }
+    const isZip = fileStart.startsWith('PK\x03\x04')
+    const readFormat = isZip
       ? (await import('./workbook.ts')).readWorkbook
       : (await import('./csv.ts')).readCsv
     const table = await readFormat(file, name, options, onProgress)

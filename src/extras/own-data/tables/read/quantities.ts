@@ -37,7 +37,8 @@ export class QuantityCollector {
       formats: [],
       values: [],
     }
-    if (unit.rows.push(row) === 1) this.units.push(unit)
+    if (unit.rows.length === 0) this.units.push(unit)
+    unit.rows.push(row)
     unit.formats.push(format)
     unit.values.push(value)
     this.hasTooManyUnits = this.units.length > MAX_UNITS
@@ -61,9 +62,11 @@ export class QuantityCollector {
         ? []
         : [{ ...unit, factor }]
     })
-    const count = convertibleUnits.reduce((total, { rows }) => total + rows.length, 0)
-    // If nearly all cells are plain numbers, the few with a unit may have a different unit than
-    // those.
-    return count >= MIN_SHARE * wordCount && 4 * count >= numberCount ? convertibleUnits : []
+    const quantityCount = convertibleUnits.reduce((total, { rows }) => total + rows.length, 0)
+    // The quantities must also be at least a quarter as many as the plain numbers. If they are
+    // fewer, the plain numbers may be in another unit.
+    return quantityCount >= MIN_SHARE * wordCount && 4 * quantityCount >= numberCount
+      ? convertibleUnits
+      : []
   }
 }

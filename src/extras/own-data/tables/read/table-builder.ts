@@ -28,7 +28,7 @@ const MAX_FOOTER_ROWS = 30
 const SUMMARY_WORD =
   /^(?:(?:grand |sub)?totals?|totale|totaal|sum|summe|suma|somme|gesamt(?:summe|ergebnis)?|insgesamt|ergebnis|mean|average|avg|median|mittelwert|durchschnitt|moyenne|count|anzahl|min(?:imum)?|max(?:imum)?|std|Σ|Ø)(?!\p{L})/iu
 
-const formatInteger = (number: number) => number.toLocaleString('en-US')
+const formatInteger = (value: number) => value.toLocaleString('en-US')
 
 function checkTableSize(rows: number, columns: number): void {
   if (rows > MAX_TABLE_ROWS)
@@ -49,12 +49,12 @@ class RowTally {
   private readonly rowNumbers: number[] = []
   private total = 0
 
-  add({ number }: FileRow): void {
-    if (this.total++ < 3) this.rowNumbers.push(number)
+  add({ number: rowNumber }: FileRow): void {
+    if (this.total++ < 3) this.rowNumbers.push(rowNumber)
   }
 
   /** Returns a sentence about "row 7" or "rows 7, 9, 12 and 5 more", if there are any. */
-  toNotes(buildSentence: (rows: string) => string): string[] {
+  toNotes(buildSentence: (rowList: string) => string): string[] {
     const more = this.total > 3 ? ` and ${formatInteger(this.total - 3)} more` : ''
     return this.total === 0
       ? []
@@ -67,7 +67,7 @@ export class TableBuilder {
   private bufferedRows: FileRow[] = []
   private columns: ColumnBuilder[] | null = null
   private header: readonly Cell[] = []
-  private rows = 0
+  private rowCount = 0
   private readonly notes: string[] = []
   private readonly tallies = {
     aboveTable: new RowTally(),
@@ -108,7 +108,7 @@ export class TableBuilder {
     if (!this.columns && this.bufferedRows.length === 0) throw new TextError('is empty')
     const columns = this.columns ?? this.createColumns()
     this.storeLastRows(columns)
-    if (this.rows === 0) throw new TextError('has no rows below the names of its columns')
+    if (this.rowCount === 0) throw new TextError('has no rows below the names of its columns')
     const { aboveTable, tooLong, tooShort, repeatedHeader, footer } = this.tallies
     const notes = [
       ...aboveTable.toNotes((rows) => `Left out ${rows}, above the table.`),
@@ -128,10 +128,10 @@ export class TableBuilder {
     const usedColumns = columns.filter(
       ({ counts }, i) => (this.header[i] ?? '') !== '' || counts.some((cells) => cells > 0),
     )
-    const result = finishColumns(usedColumns, this.rows, this.separator, this.options)
+    const result = finishColumns(usedColumns, this.rowCount, this.separator, this.options)
     return {
       name,
-      rows: this.rows,
+      rows: this.rowCount,
       columns: result.columns,
       notes: [...notes, ...result.notes],
       ...(this.options.isLegacy && { isLegacy: true }),
@@ -140,18 +140,19 @@ export class TableBuilder {
 
   /** Finds the header among the buffered rows, and creates the columns. */
   private createColumns(): ColumnBuilder[] {
-    const { header, firstDataRow } = findTableStart(this.bufferedRows)
+    const { headerRow, firstDataRow } = findTableStart(this.bufferedRows)
     const [leadingRows, rows] = [
       this.bufferedRows.slice(0, firstDataRow),
       this.bufferedRows.slice(firstDataRow),
     ]
-    for (const row of leadingRows.filter((_, i) => i !== header)) this.tallies.aboveTable.add(row)
-    this.header = header === null ? [] : leadingRows[header].cells
+    for (const row of leadingRows.filter((_, i) => i !== headerRow))
+      this.tallies.aboveTable.add(row)
+    this.header = headerRow === null ? [] : leadingRows[headerRow].cells
     const lengths = rows.map(({ cells }) => cells.length).sort((a, b) => a - b)
     let width = Math.max(this.header.length, lengths.at(-1) ?? 0)
     if (this.separator !== null)
-      width = header === null ? lengths[lengths.length >> 1] : this.inferWidth(rows)
-    if (header === null)
+      width = headerRow === null ? lengths[lengths.length >> 1] : this.inferWidth(rows)
+    if (headerRow === null)
       this.notes.push('Found no names of columns, so they are called by their numbers.')
 
     const { names, renamedDuplicates } = buildColumnNames(this.header, Math.min(width, MAX_COLUMNS))
@@ -183,9 +184,9 @@ export class TableBuilder {
       )
       return length + 1
     }
-    const [{ cells, number }] = longerRows
+    const [{ cells, number: rowNumber }] = longerRows
     throw new TextError(
-      `has ${cells.length} cells in row ${number}, but ${length} names of columns. Name every column, and put cells with a separator in quotes`,
+      `has ${cells.length} cells in row ${rowNumber}, but ${length} names of columns. Name every column, and put cells with a separator in quotes`,
     )
   }
 
@@ -204,10 +205,10 @@ export class TableBuilder {
       countFilledCells(this.header.slice(cells.length)) > 0
     )
       this.tallies.tooShort.add(row)
-    checkTableSize(this.rows + 1, columns.length)
+    checkTableSize(this.rowCount + 1, columns.length)
     for (let i = Math.min(cells.length, columns.length); i-- > 0; )
-      if (cells[i] !== '') columns[i].setCell(this.rows, cells[i])
-    this.rows++
+      if (cells[i] !== '') columns[i].setCell(this.rowCount, cells[i])
+    this.rowCount++
   }
 
   /** Stores the buffered rows, except for the totals and remarks at the end. */
@@ -244,7 +245,7 @@ export class TableBuilder {
     const isSum = ({ value, sum }: (typeof numbers)[number]) =>
       Math.abs(value - sum) <= 1e-6 * Math.abs(sum)
     return (
-      this.rows > 2 &&
+      this.rowCount > 2 &&
       numbers.length === countFilledCells(cells) &&
       numbers.every(isSum) &&
       numbers.some(({ value }) => Math.abs(value) > 1)

@@ -38,7 +38,9 @@ export async function readXml(
     const tag = removePrefix(name)
     // rPh says how a Japanese text is pronounced.
     isPhonetic ||= tag === 'rPh'
-    isValue = (tag === 'v' || tag === 't') && !isPhonetic
+    const holdsValueOrText = tag === 'v' || tag === 't'
+    isValue = holdsValueOrText && !isPhonetic
+    /** The attributes of cells (`c`) need no decoding, and there are many of them. */
     open?.(
       tag,
       tag === 'c'

@@ -21,6 +21,10 @@ import { type Attributes, readPartText, readXml, SAVE_AGAIN_ADVICE } from './wor
 
 /** The columns of a sheet end with XFD. */
 const LAST_COLUMN = 16_384
+const DAY_MS = 86_400_000
+const HOUR_MS = 3_600_000
+/** The serial number of Excel's last day, 31 December 9999. */
+const LAST_DAY_SERIAL = 2_958_465
 /** The serial number of 1 January 1970 in Excel's two date systems. */
 const UNIX_EPOCH_IN_1900_SYSTEM = 25_569
 const UNIX_EPOCH_IN_1904_SYSTEM = 24_107
@@ -108,15 +112,18 @@ async function openWorkbook(parts: ReadonlyMap<string, ZippedFile>) {
     })
     return targets
   }
-  const main = (await readRelationships('', '')).find(({ type }) => type === 'officeDocument')?.part
-  const [, folder, file] = /^(.*\/|)(workbook.*\.xml)$/.exec(main?.path.toLowerCase() ?? '') ?? []
+  const workbookPart = (await readRelationships('', '')).find(
+    ({ type }) => type === 'officeDocument',
+  )?.part
+  const [, folder, file] =
+    /^(.*\/|)(workbook.*\.xml)$/.exec(workbookPart?.path.toLowerCase() ?? '') ?? []
   if (file === undefined) throw new TextError(describeOtherArchive([...parts.keys()]))
   const targets = await readRelationships(folder, file)
   const findPart = (partType: string) => targets.find(({ type }) => type === partType)?.part
 
   const sheets: { name: string; isHidden: boolean; part: ZippedFile }[] = []
   let epochSerial = UNIX_EPOCH_IN_1900_SYSTEM
-  await readXml(main, {
+  await readXml(workbookPart, {
     open(tag, attributes) {
       // Workbooks from older Macs count days from 1904.
       if (tag === 'workbookPr' && /^(?:1|true)$/.test(attributes().date1904 ?? ''))
@@ -210,22 +217,26 @@ type MergedRange = Record<'column' | 'top' | 'bottom', number>
  * sheet lists only after its rows.
  */
 async function scanSheet(part: ZippedFile): Promise<{ size: number; merged: MergedRange[] }> {
-  const merged: MergedRange[] = []
-  let [size, unfinishedTag] = [0, '']
+  const mergedRanges: MergedRange[] = []
+  let [valueCount, unfinishedTag] = [0, '']
   await readPartText(part, (chunk) => {
     const text = unfinishedTag + chunk
     const end = text.lastIndexOf('>') + 1
     const tags = text.slice(0, end)
     // An unfinished tag is carried over to the next chunk. No tag has 1,000 characters.
     unfinishedTag = text.slice(end).slice(-1_000)
-    size += tags.match(/<\/(?:\w+:)?(?:v|is)>/g)?.length ?? 0
+    valueCount += tags.match(/<\/(?:\w+:)?(?:v|is)>/g)?.length ?? 0
     for (const [, letters, top, bottom] of tags.matchAll(
       /<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):[A-Z]+(\d+)/g,
     ))
       if (top !== bottom)
-        merged.push({ column: parseColumnIndex(letters), top: Number(top), bottom: Number(bottom) })
+        mergedRanges.push({
+          column: parseColumnIndex(letters),
+          top: Number(top),
+          bottom: Number(bottom),
+        })
   })
-  return { size, merged: merged.sort((a, b) => a.top - b.top) }
+  return { size: valueCount, merged: mergedRanges.sort((a, b) => a.top - b.top) }
 }
 
 /**
@@ -233,13 +244,13 @@ async function scanSheet(part: ZippedFile): Promise<{ size: number; merged: Merg
  * whether all formulas have the result 0, and how many cells were filled from merged ones.
  */
 async function readRows(
-  { part, merged }: { part: ZippedFile; merged: readonly MergedRange[] },
+  { part, merged: mergedRanges }: { part: ZippedFile; merged: readonly MergedRange[] },
   workbook: Workbook,
   builder: TableBuilder,
   onProgress: (fraction: number) => void,
 ) {
   let cells: Cell[] = []
-  let cell: Attributes = {}
+  let cellAttributes: Attributes = {}
   let rowNumber = 0
   let column = 0
   let isFormula = false
@@ -260,8 +271,8 @@ async function readRows(
         setCell(columnIndex, value)
         mergedFillCount++
       }
-    for (; merged[nextMergedIndex]?.top <= rowNumber; nextMergedIndex++) {
-      const { column, top, bottom } = merged[nextMergedIndex]
+    for (; mergedRanges[nextMergedIndex]?.top <= rowNumber; nextMergedIndex++) {
+      const { column, top, bottom } = mergedRanges[nextMergedIndex]
       if (top === rowNumber && (cells[column] ?? '') !== '')
         openMerges.set(column, { value: cells[column], bottom })
     }
@@ -270,9 +281,11 @@ async function readRows(
   await readXml(part, {
     onProgress,
     open(tag, attributes) {
+      // `c` is a cell and `f` its formula. The attribute `r` is a position such as A7, and `t` a
+      // type.
       if (tag === 'c') {
-        cell = attributes()
-        column = cell.r === undefined ? column + 1 : parseColumnIndex(cell.r)
+        cellAttributes = attributes()
+        column = cellAttributes.r === undefined ? column + 1 : parseColumnIndex(cellAttributes.r)
         isFormula = false
       } else if (tag === 'f') isFormula = true
       else if (tag === 'row') {
@@ -284,8 +297,8 @@ async function readRows(
     close(tag, text) {
       if (tag === 'row' && cells.length > 0) endRow()
       if (tag !== 'c') return
-      const value = decodeCell(text(), cell, workbook)
-      hasUnsavedFormula ||= isFormula && value === '' && cell.t !== 'str'
+      const value = decodeCell(text(), cellAttributes, workbook)
+      hasUnsavedFormula ||= isFormula && value === '' && cellAttributes.t !== 'str'
       formulaCount += Number(isFormula)
       zeroResultCount += Number(isFormula && value === 0)
       if (value !== '') setCell(column, value)
@@ -301,6 +314,7 @@ async function readRows(
 /** Returns 0 for A7, and 26 for AA7. */
 function parseColumnIndex(reference: string): number {
   let column = 0
+  // Letters have codes from 65, and their lowest five bits are their position in the alphabet.
   for (let i = 0; reference.charCodeAt(i) >= 65; i++)
     column = 26 * column + (reference.charCodeAt(i) & 31)
   if (column < 1 || column > LAST_COLUMN)
@@ -324,17 +338,12 @@ function decodeCell(
   if (type !== 'n' || !Number.isFinite(value)) return unescapeText(text)
   const numberStyle = numberStyles[Number(style)]
   if (numberStyle === 'percent') return Number((100 * value).toPrecision(15))
-  if (numberStyle === 'time') return Math.round(86_400_000 * value) / 3_600_000
-  // Excel's last day is in the year 9999.
-  if (numberStyle !== 'date' || Math.abs(value) > 2_958_465) return value
+  if (numberStyle === 'time') return Math.round(DAY_MS * value) / HOUR_MS
+  if (numberStyle !== 'date' || Math.abs(value) > LAST_DAY_SERIAL) return value
   const day = Math.floor(value)
   // Excel counts a 29 February 1900 that never existed, with the serial number 60.
   const leapDayCorrection = epochSerial === UNIX_EPOCH_IN_1900_SYSTEM && day < 60 ? 1 : 0
   return {
-    days:
-      day -
-      epochSerial +
-      leapDayCorrection +
-      Math.round(86_400_000 * (value - day)) / 3_600_000 / 24,
+    days: day - epochSerial + leapDayCorrection + Math.round(DAY_MS * (value - day)) / HOUR_MS / 24,
   }
 }
