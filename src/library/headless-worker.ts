@@ -36,11 +36,11 @@ export class HeadlessWorker {
   /** The progress of the current run. */
   progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
   /** With client sampling, the progress within a long round. */
-  clients: ClientProgress | null = null
+  clientProgress: ClientProgress | null = null
   /** The models of the last evaluation, if this worker keeps them. */
   models: Extract<Insight, { type: 'models' }> | null = null
   private hostSinceMs: number | null = null
-  private announcedAtMs = Number.NEGATIVE_INFINITY
+  private lastAnnouncementAtMs = Number.NEGATIVE_INFINITY
   private readonly invitation: RoomAddress
 
   constructor({ invitation, name, storage, maxDialing, extras, post }: HeadlessWorkerOptions) {
@@ -63,7 +63,7 @@ export class HeadlessWorker {
     switch (event.type) {
       case 'insight':
         if (event.insight.type === 'models') this.models = event.insight
-        if (event.insight.type === 'clients') this.clients = event.insight
+        if (event.insight.type === 'clients') this.clientProgress = event.insight
         return
       case 'cores':
         return
@@ -73,7 +73,7 @@ export class HeadlessWorker {
         break
       case 'ready':
         this.progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
-        this.clients = null
+        this.clientProgress = null
         break
       case 'metrics':
         for (const metric of event.events)
@@ -93,9 +93,9 @@ export class HeadlessWorker {
    * there, so that it can suggest that room to people who open the lab on other computers.
    */
   private announcePresence(): void {
-    const { announcedAt, room } = this.invitation
-    if (!announcedAt || performance.now() - this.announcedAtMs < ANNOUNCE_EVERY_MS) return
-    this.announcedAtMs = performance.now()
+    const { presenceUrl: announcedAt, room } = this.invitation
+    if (!announcedAt || performance.now() - this.lastAnnouncementAtMs < ANNOUNCE_EVERY_MS) return
+    this.lastAnnouncementAtMs = performance.now()
     void postPresence(announcedAt, {
       tab: this.tab.room.selfId,
       browser: null,

@@ -24,7 +24,7 @@ export interface RoomAddress {
    * The lab's URL, if its server is to be told of this room so that it can suggest it to other
    * visitors.
    */
-  announcedAt?: string
+  presenceUrl?: string
 }
 
 export const EXPECTED_ROOM_LINK = 'expected a link from “Copy link” in the dashboard'
@@ -65,7 +65,7 @@ export function parseRoomLink(link: URL, settings: LabSettings, field: string): 
     server: { ...server, key: 'peerjs' },
     iceServers,
     datasetsUrl: new URL('datasets/', link).href,
-    ...(hasOwnSignaling && secret === '' && room === DEFAULT_ROOM && { announcedAt: link.href }),
+    ...(hasOwnSignaling && secret === '' && room === DEFAULT_ROOM && { presenceUrl: link.href }),
   }
 }
 

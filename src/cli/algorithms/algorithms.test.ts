@@ -19,7 +19,7 @@ it.each(methods)(
   '$id sends what its formula says; sparse positions cost less than 4 bytes each',
   async (definition) => {
     const backend = await openBackend(await chooseBackend('simd'))
-    const small = { ...referenceSetup, dimension: 27_247, kept: 272 }
+    const small = { ...referenceSetup, dimension: 27_247, topK: 272 }
     const [measured, bytes] = [
       await measureBytesPerStep(definition, backend, small),
       evaluateBytesFormula(definition.bytesPerStep, small),

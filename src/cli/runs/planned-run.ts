@@ -106,7 +106,7 @@ export async function planRun(
   const run = await resolveRunSettings(
     extras,
     completedFlags,
-    { isSimulated, found: parentSettings },
+    { isSimulated, detectedValues: parentSettings },
     { resumedRun: resumed, parentModel },
     resumed ? undefined : importedModel?.listNotes,
   )

@@ -72,7 +72,8 @@ export async function runHeadless({
         threadFailure.signal.throwIfAborted()
         const { run, tabs } = coordinator.getState()
         if (run?.phase === 'failed') throw new HeadlessRunError(run.message)
-        for (const { clients } of workers) if (clients) progress.showClientProgress(clients)
+        for (const { clientProgress: clients } of workers)
+          if (clients) progress.showClientProgress(clients)
         return (
           run && {
             ...run,

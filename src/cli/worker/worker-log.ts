@@ -79,7 +79,7 @@ export class WorkerLog {
     const megabytes = progress.reduce((sum, { sentBytes }) => sum + sentBytes, 0) / 1e6
     const roundProgress = countTrainedClients(
       step,
-      this.workers.flatMap(({ clients }) => clients ?? []),
+      this.workers.flatMap(({ clientProgress: clients }) => clients ?? []),
     )
     const details = [
       `${getProgressUnit(run.config)} ${step} of ${run.config.steps}`,

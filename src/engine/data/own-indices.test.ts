@@ -262,7 +262,9 @@ describe('of own images', () => {
     const { provenance } = await prepareUserDataRun(source, own([upTo(8, 4), upTo(8, 12)]))
     const notesWith = async (chosen: object) =>
       (
-        await prepareUserDataRun(source, chosen, { found: { parent: JSON.stringify(provenance) } })
+        await prepareUserDataRun(source, chosen, {
+          detectedValues: { parent: JSON.stringify(provenance) },
+        })
       ).notes.join()
     expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain(
       'its test images stay the same',

@@ -6,11 +6,6 @@
 
 import type { Equation } from './typeset.ts'
 
-/*
- * Lines in TeX, for what the notation of boxes cannot say. Macros such as \learningRate and the
- * names of hyperparameters are defined by the dashboard's “Update rule” view.
- */
-
 type Template = [TemplateStringsArray, ...string[]]
 
 export const line = (...template: Template): Equation => ({ tex: String.raw(...template) })

@@ -52,8 +52,8 @@ export interface MergedSettings {
 }
 
 /**
- * Resolving merges many times, and copying this object is far quicker than adding a hundred keys to
- * a new one.
+ * An object with the key of every setting. Each merge copies it, which is far quicker than adding a
+ * hundred keys to a new object.
  */
 const emptyConfig = Object.fromEntries([...fieldsByName.keys()].map((name) => [name, undefined]))
 

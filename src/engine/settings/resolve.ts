@@ -152,7 +152,7 @@ function resolveWithoutLayers(
   const choices = isPartialFile ? overrideChoices(file.choices, directChoices) : directChoices
   const userLayers: SettingsLayer[] = [
     { origin: 'file', values: file && !isPartialFile ? getFileLayerValues(file) : {} },
-    { origin: 'dataset', above: 'recipe', values: options.found ?? {} },
+    { origin: 'dataset', above: 'recipe', values: options.detectedValues ?? {} },
     { origin: 'user', values: choices },
   ]
   const context: RecipeContext = {

@@ -13,6 +13,13 @@ import { resolveTopology } from '../topology/own-graph.ts'
 import type { RunConfig } from './fields/index.ts'
 import { getRunBehavior } from './versions/behavior.ts'
 
+const EARLY_EVALUATION_STEPS = [0, 2, 6, 12, 24, 48, 96]
+/** An early evaluation is skipped unless the first regular one is this many times as late. */
+const MIN_EVALUATION_SPACING = 1.5
+/** The number of images on which all workers together calibrate BatchNorm in a quick evaluation. */
+const QUICK_CALIBRATION_IMAGES = 48
+const MIN_QUICK_LOCAL_TESTS = 50
+
 type RoundSettings = Pick<RunConfig, 'algorithm'>
 type EvaluationSettings = Partial<Pick<RunConfig, 'privacy' | 'speedRatio' | 'quickEvaluations'>> &
   RoundSettings &
@@ -56,12 +63,10 @@ export const hasQuickEvaluations = ({
  * one. Each is at the end of a round.
  */
 function listEarlyEvaluations(config: EvaluationSettings): number[] {
-  const steps = new Set(
-    hasQuickEvaluations(config)
-      ? [0, 2, 6, 12, 24, 48, 96].map((step) => findRoundEnd(config, step))
-      : [],
-  )
-  return [...steps].filter((step) => 1.5 * step <= Math.min(config.evaluateEvery, config.steps))
+  if (!hasQuickEvaluations(config)) return []
+  const steps = new Set(EARLY_EVALUATION_STEPS.map((step) => findRoundEnd(config, step)))
+  const firstRegularStep = Math.min(config.evaluateEvery, config.steps)
+  return [...steps].filter((step) => MIN_EVALUATION_SPACING * step <= firstRegularStep)
 }
 
 /**
@@ -79,8 +84,11 @@ export function getQuickEvaluationSizes(
   const averagedModelTests = 200 * Math.min(10, Math.ceil((1 + trainedExamples) / 5_000))
   return {
     averagedModelTests,
-    localModelTests: Math.max(50, Math.floor(averagedModelTests / config.workers)),
-    calibrationImages: Math.ceil(48 / config.workers),
+    localModelTests: Math.max(
+      MIN_QUICK_LOCAL_TESTS,
+      Math.floor(averagedModelTests / config.workers),
+    ),
+    calibrationImages: Math.ceil(QUICK_CALIBRATION_IMAGES / config.workers),
   }
 }
 
@@ -155,6 +163,9 @@ export const getAlgorithmWithCompression = (config: RunConfig): AlgorithmDefinit
     ...getRunBehavior(config),
   })
 
-/** With `splitLocalTests`: on how many examples all local models together are tested at most. */
+/**
+ * Returns the most examples on which all local models together are tested, if the setting
+ * `splitLocalTests` gives each worker its own part of the test set.
+ */
 export const getMaxSplitExamples = (config: RunConfig): number =>
   getRunBehavior(config).evaluatesCheaply ? 2_000 : Number.POSITIVE_INFINITY

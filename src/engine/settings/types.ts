@@ -14,7 +14,7 @@ export interface ResolveOptions {
   /** What is known about the user's own data. */
   data?: UserDataFacts
   /** Settings that were detected in the user's data or model files. They override `file` and recipes. */
-  found?: SettingValues
+  detectedValues?: SettingValues
   /** The resolved settings of a configuration file, which the choices override. */
   file?: ResolvedSettings
   /**

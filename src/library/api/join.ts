@@ -129,7 +129,7 @@ class ProgramInRoom implements tabswarm.Room {
   private readonly headless: HeadlessWorker
   private readonly tab: Tab
   /** The model of the last finished run. */
-  private finishedRun: { run: string; model: TrainedModel } | null = null
+  private lastFinishedRun: { run: string; model: TrainedModel } | null = null
   /** Aborts when this tab has left the room for good. */
   private readonly departure = new AbortController()
   /** The checks of pending `waitUntil` calls, which run after every change of state. */
@@ -302,12 +302,12 @@ class ProgramInRoom implements tabswarm.Room {
     this.progressListeners.add(emit)
     let runId: string | undefined
     try {
-      const { trained, config } = await this.waitUntil(() => {
+      const { trained: trainedModel, config } = await this.waitUntil(() => {
         const { run, participates } = coordinator.getState()
         if (!run || run.id === previousRunId) return null
         runId ??= run.id
-        if (this.finishedRun?.run === runId)
-          return { trained: this.finishedRun.model, config: run.config }
+        if (this.lastFinishedRun?.run === runId)
+          return { trained: this.lastFinishedRun.model, config: run.config }
         if (run.id !== runId) throw new Error('Another run has begun.')
         if (run.phase === 'failed' || run.phase === 'stopped') throw new Error(run.message)
         // Tabs that have not trained receive only models of user data, and never personalized ones.
@@ -320,9 +320,9 @@ class ProgramInRoom implements tabswarm.Room {
         return null
       }, signal)
       const { data } = this
-      const auditNotes = auditOwnData(this.tab, data, trained.layout, libraryOptionNames)
+      const auditNotes = auditOwnData(this.tab, data, trainedModel.layout, libraryOptionNames)
       return {
-        ...createPublicModel({ ...trained, given: data?.inputFormat }, this.environment),
+        ...createPublicModel({ ...trainedModel, given: data?.inputFormat }, this.environment),
         ...describeRunOutcome(config, lastEvaluation, [
           ...(data?.notes ?? []),
           ...notes,
@@ -379,7 +379,7 @@ class ProgramInRoom implements tabswarm.Room {
       run?.phase === 'finished' &&
       participates &&
       headless.models &&
-      this.finishedRun?.run !== run.id
+      this.lastFinishedRun?.run !== run.id
     ) {
       const budget = computePrivacyBudget(run.config, false, [...this.lastStepByRank.values()])
       const model = toModelWithProvenance(
@@ -397,7 +397,7 @@ class ProgramInRoom implements tabswarm.Room {
 
   private storeModel(model: TrainedModel): void {
     const { run } = this.tab.coordinator.getState()
-    if (run) this.finishedRun = { run: run.id, model }
+    if (run) this.lastFinishedRun = { run: run.id, model }
     for (const check of [...this.pendingChecks]) check()
   }
 

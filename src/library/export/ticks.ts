@@ -41,8 +41,11 @@ export function toAxisFraction(
 /**
  * Starts the axis at zero for flat lines, and for lines that would fill most of the height anyway.
  */
-const chooseAxisStart = (min: number, max: number, fromZero: boolean) =>
-  min >= 0 && (fromZero || min < max * 0.7 || max - min < max * 0.01) ? 0 : min
+const chooseAxisStart = (min: number, max: number, fromZero: boolean) => {
+  const fillsMostOfHeight = min < max * 0.7
+  const isFlat = max - min < max * 0.01
+  return min >= 0 && (fromZero || fillsMostOfHeight || isFlat) ? 0 : min
+}
 
 function chooseLinearTicks(low: number, max: number, count: number): AxisTicks {
   // If values differ only in their last digits, the axis spans at least a millionth of their size.

@@ -16,13 +16,16 @@ import {
   toStandardValue,
 } from '../../engine/index.ts'
 
-/** Describes how a setting is edited. `initial` is its default. */
+/**
+ * Describes how a setting is edited. `initial` is its default. With `isNumeric`, the options of a
+ * choice are numbers in the configuration.
+ */
 export type FieldSpec = {
   /** The dotted path, as in links and in `ConfigIssue`: `alpha`, `algorithm.beta`. */
   path: string
   /** The schema's description of the field. */
   help: string
-} /** The options of a choice that `isNumeric` are numbers in the configuration. */ & (
+} & (
   | { kind: 'choice'; options: string[]; initial: string; isNumeric?: true }
   | { kind: 'switch'; initial: boolean }
   | { kind: 'text'; initial: string }

@@ -1,7 +1,8 @@
 /*
  * Constraints on what workers send, and to whom. Each names settings, and has a function that
  * returns the reason why it applies to a run, or a falsy value. To drop a setting is to reset it to
- * its default; constraint.ts says for which front ends that is an error.
+ * its default. constraint.ts says whether that is an error, which differs between the form, flags
+ * and programs.
  */
 
 import { canCompressDownlink } from '../../algorithms/compressed/updates.ts'

@@ -33,8 +33,8 @@ import {
 } from './constraint.ts'
 
 /**
- * Epsilon depends on how often each client takes part. A page can count that within a second for at
- * most this many clients times rounds.
+ * With differential privacy, epsilon depends on how often each client takes part. Counting that
+ * takes a browser about a second when clients times rounds reach this number.
  */
 const MAX_CLIENT_ROUNDS = 20_000_000
 

@@ -24,7 +24,10 @@ export function listHyperparameters(run: RunConfig, settingName: string): Field[
   return variants?.get(run[settingName as 'algorithm'].id) ?? []
 }
 
-/** Returns the schema's default. That of a hyperparameter depends on the run's algorithm or other variant. */
+/**
+ * Returns a setting's default in the schema. The default of a hyperparameter depends on the variant
+ * that the run has chosen, such as its algorithm.
+ */
 export function findDefaultValue(run: RunConfig, path: string): unknown {
   if (path === 'algorithm.localSteps' && hasClients(run)) return 1
   const settingName = settingNameByPath.get(path) ?? path

@@ -79,7 +79,7 @@ interface FindingReport {
 
 export function toCheckedRun(
   { config, values }: Pick<MergedSettings, 'config' | 'values'>,
-  { formatName = toDocumentedName, isSimulated, found: detectedValues = {} }: ResolveOptions = {},
+  { formatName = toDocumentedName, isSimulated, detectedValues = {} }: ResolveOptions = {},
 ): CheckedRun {
   return {
     ...config,
@@ -234,7 +234,9 @@ function explainMissingHyperparameter(run: CheckedRun, path: string): string {
   return `${run.formatWithValue(`${name}.id`)} has no such hyperparameter; it has ${availableNames.join(', ') || 'none'}${updateRuleHint}`
 }
 
-/** Suggesting a similar name takes time, and the input may have very many unknown ones. */
+/**
+ * Only this many unknown names are reported, because suggesting a similar name for each takes time.
+ */
 const MAX_REPORTED_UNKNOWN_NAMES = 10
 
 /** Returns issues for an unknown recipe and for unknown settings. */

@@ -17,8 +17,6 @@ import type { DataShape, Lora, Model, ModelExtras } from '../../models/types.ts'
 import type { datasetNames } from './data.ts'
 import type { Setting } from './setting.ts'
 
-/* Which network a run trains, and from where it starts. */
-
 const DEFAULT_MODEL = 'cnn-tiny'
 
 /** Returns the models that can train on a run's data. The first is the default. */

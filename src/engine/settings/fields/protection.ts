@@ -12,8 +12,6 @@ import {
 import { privacySchema } from '../../protection/privacy.ts'
 import type { Setting } from './setting.ts'
 
-/* Byzantine attacks, robust aggregation against them, and privacy. */
-
 export const protectionSettings = {
   attack: {
     schema: z.enum(attackNames).default('none'),

@@ -24,7 +24,8 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   /** Whether the form always shows it. All other settings are behind “Advanced”. */
   isBasic?: boolean
   /**
-   * Its other values only reproduce runs of earlier releases, so the form hides it at its default.
+   * Whether the setting exists only to reproduce runs of earlier releases. The form hides it at its
+   * default.
    */
   isForOldRuns?: true
   /**

@@ -103,8 +103,7 @@ function suggestForTables(
   const smallestShardRows = Math.min(data.minRows, layout.rows / workers)
   const replacesAlgorithm = versionRules.replacesTableAlgorithm && 'algorithm.id' in layerValues
   const hasChosenPrivacy = 'privacy.id' in layerValues || 'secureAggregation' in layerValues
-  const usesSecureAggregation =
-    data.supportsSecureAggregation && privacy?.id === 'masks' && !hasChosenPrivacy
+  const usesSecureAggregation = data.canMask && privacy?.id === 'masks' && !hasChosenPrivacy
   return [
     usesSecureAggregation &&
       createDatasetLayer({ secureAggregation: true }, NO_SECURE_AGGREGATION_NOTE),

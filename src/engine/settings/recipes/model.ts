@@ -116,7 +116,10 @@ const fastBnRecipe: ModelRecipe = {
   common: { ...fastRecipe.common, calibrationImages: 512 },
 }
 
-/** A quarter of an epoch repeats no image, so nothing is gained by cropping. */
+/**
+ * The recipe of the pretrained ViT. Its run of a quarter of an epoch repeats no image, so it needs
+ * no random crops.
+ */
 const pretrainedRecipe: ModelRecipe = {
   common: {
     schedule: 'triangle',
@@ -199,8 +202,8 @@ export const modelsWithRecipe = Object.keys(recipeByModel) as ModelName[]
 
 const CIFAR_IMAGES = 50_000
 /**
- * The default of `batchSize`. A batch must fit into a shard, so with a larger one, a run on little
- * data could be refused.
+ * The largest batch that a recipe suggests for a run on little data, where a larger one might not
+ * fit into a shard. It equals the schema's default.
  */
 const MAX_BATCH_OF_SMALL_SHARDS = 32
 /**

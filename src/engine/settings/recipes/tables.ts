@@ -94,6 +94,8 @@ export function buildTableMlpRecipe(
 
 /** The target epsilon of a run on tables, unless the user chooses a noise multiplier. */
 export const DEFAULT_EPSILON = 4
+/** The largest value that the setting `noiseMultiplier` allows. */
+const MAX_NOISE_MULTIPLIER = 1_000
 
 /**
  * Returns what DP-SGD changes in `buildTableRecipe`: few passes, and a noise multiplier with which
@@ -105,13 +107,9 @@ export function buildTableDpRecipe(
   choices: { steps?: number; batchSize: number },
 ) {
   const { steps = countTrainingExamples(rows) < MANY_ROWS ? 100 : 300, batchSize } = choices
-  const noise = Math.min(
-    1_000,
-    findNoiseMultiplier(
-      DEFAULT_EPSILON,
-      Math.ceil(steps / countBatchesPerPass(countTrainingExamples(smallestTableRows), batchSize)),
-    ),
-  )
+  const batchesPerPass = countBatchesPerPass(countTrainingExamples(smallestTableRows), batchSize)
+  const passes = Math.ceil(steps / batchesPerPass)
+  const noise = Math.min(MAX_NOISE_MULTIPLIER, findNoiseMultiplier(DEFAULT_EPSILON, passes))
   return {
     steps,
     evaluateEvery: Math.ceil(steps / 10),

@@ -25,7 +25,8 @@ const MIN_BATCH_SIZE = 8
 /** A run with fewer steps than this cannot afford to lose any to a larger global batch. */
 const FEW_STEPS = 200
 /**
- * More workers are usually a classroom on one Wi-Fi, where every step of a long run costs seconds.
+ * A room with more workers than this is usually a classroom on one Wi-Fi, where each step takes
+ * seconds, so a long run cannot afford more steps.
  */
 const MAX_WORKERS_OF_SMALL_ROOM = 16
 

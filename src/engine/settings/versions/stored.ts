@@ -306,6 +306,7 @@ export function getRunIdentity(config: RunConfig, tableHash?: string): SettingVa
   // A setting that makes no difference is set to 0 here, so that the filter below removes it.
   const effectiveSettings = {
     ...config,
+    // `ofRows` is part of the stored keys of sweeps.
     ...(tableHash && { ofRows: tableHash }),
     algorithm: usesLaterHyperparameters ? config.algorithm : basicAlgorithm,
     // Epochs and rounds have been converted to `steps`.

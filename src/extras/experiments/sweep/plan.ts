@@ -119,11 +119,13 @@ class Planner {
     private readonly seeds: readonly SweepEntry[],
   ) {
     const { name, base, axes, data, imported } = file
-    const found = imported ? { ...data?.options.found, ...imported.found } : data?.options.found
+    const found = imported
+      ? { ...data?.options.detectedValues, ...imported.found }
+      : data?.options.detectedValues
     this.issues = new IssueCollector(name)
     this.options = {
       ...data?.options,
-      found,
+      detectedValues: found,
       version: defaults,
       frontEnd: 'sweep',
       isSimulated: true,

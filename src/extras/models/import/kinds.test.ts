@@ -46,7 +46,7 @@ async function trained(name: string, more: object = {}) {
     testImages: 10,
     weightDecay: 0.1,
   }
-  const { config } = resolveConfig({ ...settings, ...short, ...more }, { found })
+  const { config } = resolveConfig({ ...settings, ...short, ...more }, { detectedValues: found })
   let weights: Float32Array = new Float32Array()
   const [backend, saved] = [
     await getTargetBackend('simd'),

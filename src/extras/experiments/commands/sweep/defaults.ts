@@ -13,12 +13,6 @@ import type { SweepFile } from '../../sweep/sweep-file.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import type { SweepQueue } from './queue.ts'
 
-/*
- * Which defaults apply to what the file of a sweep leaves out: those of the version that the file
- * names, or else those with which the sweep has begun, or else today's. So a table means the same
- * from its first run to its last, whichever releases compute it.
- */
-
 /** Plans a sweep. If its folder has results of an earlier start, the defaults stay as they were. */
 export const planSweepInFolder = async (folder: string, sweep: SweepFile): Promise<SweepPlan> =>
   planSweep(sweep, await findDefaultsVersion(folder, sweep))

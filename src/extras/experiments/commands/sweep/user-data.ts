@@ -81,7 +81,7 @@ export async function attachUserData(
     ...(isModelFixed && { model: modalities[source.modality].models[0] }),
   }
   const { config, notes } = await prepareUserDataRun(source, choices, {
-    found: inferredSettings,
+    detectedValues: inferredSettings,
     version: defaultsVersion,
     frontEnd: 'sweep',
   })
@@ -98,7 +98,7 @@ export async function attachUserData(
   const data: SweepData = {
     options: {
       data: { ...source, imageStatistics: config.imageStatistics },
-      found: {
+      detectedValues: {
         ...inferredSettings,
         ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }),
       },

@@ -113,7 +113,7 @@ it('ignores the given split in earlier pipeline versions, their stored runs, and
   const continued = await prepareUserDataRun(
     today.source,
     { workers: 2, partition: 'iid' },
-    { found: { parent: JSON.stringify(old.provenance), imageStatistics: 'cifar10' } },
+    { detectedValues: { parent: JSON.stringify(old.provenance), imageStatistics: 'cifar10' } },
   )
   expect(sidesOf(continued).allTested).toEqual(sidesOf(old).allTested)
 })
