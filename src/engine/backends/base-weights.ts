@@ -1,5 +1,5 @@
 /*
- * The *base* of a model is its frozen pretrained weights, such as those under LoRA. A device has
+ * The *base* of a model is its frozen weights: pretrained ones, then those that a run has frozen. A device has
  * one copy of them, however many plans and workers use it.
  */
 

@@ -68,6 +68,7 @@ export async function chooseBackend(
  * that creates a vector.
  */
 export function hasSimd(): boolean {
+  // These are the sections of a minimal WebAssembly module, in its binary format.
   const header = [0, 97, 115, 109, 1, 0, 0, 0]
   const types = [1, 4, 1, 96, 0, 0]
   const functions = [3, 2, 1, 0]

@@ -8,8 +8,8 @@ const DEFAULT_TIMEOUT_MS = 600_000
 const TICKS = 20
 
 /**
- * Gives up on a driver that hangs. A slow one that works through many requests may take any time,
- * as long as one of them ends now and then.
+ * Gives up on a GPU driver that hangs. The timeout starts again whenever any watched request ends,
+ * so a slow driver that works through many requests may take any time.
  */
 export class Deadline {
   private endedCount = 0

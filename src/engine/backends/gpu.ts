@@ -19,7 +19,8 @@ let gpuFromPackage: Promise<GPU | null> | null = null
 let installPackage = async () => {}
 
 /**
- * A checkout gets the package `webgpu` on first use. Programs in Node say here how to install it.
+ * Registers the function that installs the package `webgpu`. In a checkout of the repository, that
+ * package is only installed when it is first needed.
  */
 export function setWebGpuInstaller(install: () => Promise<void>): void {
   installPackage = install

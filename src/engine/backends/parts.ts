@@ -43,21 +43,22 @@ const MAX_BATCH_NORM_PART_SIZE = 128
  */
 export const EVALUATION_PART_SIZE = 16
 
-/** Fewer images have no reliable statistics. */
+/** Statistics over fewer images than this are unreliable, so such a batch is not divided. */
 const MIN_BATCH_NORM_PART_SIZE = 16
 
 /**
  * Returns the number of images of a batch over which batch normalization computes its statistics in
  * training. All parts have the same size.
  */
-export function getBatchNormPartSize({ batchNormScope: normalizes }: Model, count: number): number {
-  const size = normalizes === 'parts' ? findLargestDivisor(count, MAX_BATCH_NORM_PART_SIZE) : count
+export function getBatchNormPartSize({ batchNormScope }: Model, count: number): number {
+  const size =
+    batchNormScope === 'parts' ? findLargestDivisor(count, MAX_BATCH_NORM_PART_SIZE) : count
   return size < MIN_BATCH_NORM_PART_SIZE ? count : size
 }
 
 /**
- * Divides a batch into parts of nearly the same size. Batch normalization decides the size itself,
- * unless its statistics are frozen.
+ * Divides a batch into parts of nearly the same size. If BatchNorm computes batch statistics, each
+ * part consists of the images that share them.
  */
 export function splitForGradient(model: Model, count: number, isFrozen = false): BatchPart[] {
   const partSize = model.parameters.some(({ size }) => size > LARGE_LAYER_WEIGHTS)

@@ -10,7 +10,7 @@ import type { Purpose } from '../plan/writer.ts'
 import type { EvaluationResult } from './types.ts'
 
 /** A plan with its memory on a device. */
-interface DevicePlan {
+interface AllocatedPlan {
   /** size of its memory */
   bytes: number
   destroy(): void
@@ -25,7 +25,7 @@ interface PlansOfModel<Compiled> {
  * The compiled plans of the models in use. All workers in a process share them, because their steps
  * run one after the other on the device.
  */
-export class PlanCache<Compiled extends DevicePlan> {
+export class PlanCache<Compiled extends AllocatedPlan> {
   private readonly models = new Map<Model, PlansOfModel<Compiled>>()
 
   /** @param compile gets the number of networks that are to be computed at once */

@@ -39,11 +39,13 @@ export function createTrialBatch(
     return values
   }
   const isText = positions > 1
-  // Each image has two offsets and its flags. Rows of a table would be shifted out of sight.
+  // A crop is three numbers: a row shift and a column shift from -4 to 4, and two flag bits. Rows
+  // of a table get none, since they would be shifted out of sight.
   const drawCrop = (k: number) => {
     if (imageShape[0] === 1) return 0
     return k % 3 === 2 ? random.integer(4) : random.integer(9) - 4
   }
+  // These are the mean and the standard deviation of uniform random pixels.
   const colors = {
     mean: new Array(imageShape[2]).fill(0.5),
     std: new Array(imageShape[2]).fill(0.29),
@@ -73,6 +75,7 @@ export function createTrialParameters(model: Model, seed: number): Float32Array 
     for (let k = offset; k < offset + size; k++)
       values[k] += (SPREAD / Math.sqrt(fanIn)) * (random.uniform() - 0.5)
   }
+  // Every fifth BatchNorm bias is shifted down, and the others up.
   for (const { layer } of model.nodes)
     if (layer.op === 'batch-norm')
       for (let k = 0; k < layer.bias.size; k++)
@@ -98,10 +101,10 @@ export function recoverBatchStatistics(
   const statistics = stateAfter.slice()
   for (const { layer, shape } of nodes) {
     if (layer.op !== 'batch-norm' || layer.momentum === 0) continue
-    const { mean, variance, momentum: follow } = layer
+    const { mean, variance, momentum } = layer
     const valuesPerChannel = shape.reduce((product, size) => product * size, count) / mean.size
     const recoverBatchValue = (k: number) =>
-      stateBefore[k] + (stateAfter[k] - stateBefore[k]) / follow
+      stateBefore[k] + (stateAfter[k] - stateBefore[k]) / momentum
     for (let channel = 0; channel < mean.size; channel++) {
       statistics[mean.offset + channel] = recoverBatchValue(mean.offset + channel)
       statistics[variance.offset + channel] = Math.max(

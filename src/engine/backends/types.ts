@@ -44,7 +44,7 @@ export interface EvaluationResult {
 /**
  * A forward pass in evaluation mode that stops before BatchNorm layers. Each call goes on to the
  * layer whose running mean begins at this offset of the state, and resolves with that layer's input.
- * Layers must come in the order of `fuse`.
+ * Layers must come in the order of `fuseLayers`.
  */
 export type PausedPass = (meanOffset: number) => Promise<Float32Array>
 
@@ -59,15 +59,15 @@ export interface ModelRunner {
    */
   readonly state: Vector | null
   /**
-   * Writes the gradient of the batch's mean cross-entropy at `at` into `into`, and updates the
-   * state.
+   * Writes the gradient of the batch's mean cross-entropy at these parameters into `into`, and
+   * updates the state.
    */
-  gradient(at: Vector, batch: Batch, into: Vector): Promise<void>
+  gradient(parameters: Vector, batch: Batch, into: Vector): Promise<void>
   /**
    * Does the same, and resolves with the gradient with respect to the images, in their shape. Only
    * the engine on the CPU can do this.
    */
-  imageGradient?(at: Vector, batch: Batch, into: Vector): Promise<Float32Array>
+  imageGradient?(parameters: Vector, batch: Batch, into: Vector): Promise<Float32Array>
   /**
    * Resolves with the mean cross-entropy of the last gradient before the call. A GPU starts with
    * everything recorded so far, and must finish it first.
@@ -87,20 +87,24 @@ export interface ModelRunner {
    * Evaluates a batch in evaluation mode. If the batch's mode is `folded`, the CPU folds BatchNorm
    * into its convolutions, which is faster and rounds differently.
    */
-  evaluate(at: Vector, batch: Batch): Promise<EvaluationResult>
+  evaluate(parameters: Vector, batch: Batch): Promise<EvaluationResult>
   /**
    * Resolves with the output of the last node, which are the logits: [batch, ...its shape]
    * row-major. Does not change the state.
    */
-  logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
-  /** Absent if the engine cannot keep a pass's values while it computes something else. */
-  beginPass?(at: Vector, batch: Batch): PausedPass
+  logits(parameters: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
   /**
-   * Computes a batch in evaluation mode up to the BatchNorm whose running mean begins at this offset
-   * of the state. Resolves with the mean of each channel of its input, followed by the mean squares.
-   * Only a GPU has it, from which the input itself would take long to read back.
+   * Begins a forward pass that can pause. Absent if the engine cannot keep a pass's values while it
+   * computes something else.
    */
-  measureMoments?(at: Vector, batch: Batch, meanOffset: number): Promise<Float32Array>
+  beginPass?(parameters: Vector, batch: Batch): PausedPass
+  /**
+   * Computes a batch in evaluation mode up to the BatchNorm whose running mean begins at this
+   * offset of the state. Resolves with the mean of each channel of its input, followed by the mean
+   * squares. Only GPU runners have this method, because reading the input itself back from a GPU
+   * would be slow.
+   */
+  measureMoments?(parameters: Vector, batch: Batch, meanOffset: number): Promise<Float32Array>
   /**
    * Prepares for training with such batches: compiles, and tests itself. Resolves with the result
    * of the test, or null if no test is needed.

@@ -106,8 +106,8 @@ export const getTargetBins = ({ version }: TableLayout): readonly number[] =>
   version ? targetBins : steppedTargetValues
 
 /**
- * Returns the options of a model's last layer: `regression` for one linear output, `number` for the
- * classes with which version 1 predicts a number, and none for a classification.
+ * Returns the options of a model's last layer: `regression` for one linear output, `steppedTarget`
+ * for the classes with which version 1 predicts a number, and none for a classification.
  */
 export function getHeadOptions(layout: TableLayout | null | undefined): {
   regression?: true

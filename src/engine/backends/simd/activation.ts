@@ -12,7 +12,10 @@ import type { Kernels } from './heap.ts'
  * stay in the cache.
  */
 const BLOCK_SIZE = 1_024
-/** The first operands are the blocks of x, dy and the result. All others are blocks in scratch. */
+/**
+ * The first three slots are the blocks of x, dy and the result. All others are blocks in scratch
+ * memory.
+ */
 const [X, DY, RESULT] = [{ slot: 0 }, { slot: 1 }, { slot: 2 }]
 
 type Operand = typeof X
@@ -44,7 +47,8 @@ export function bindActivation(
     (operation, a, b) => traceCall(kernels[operation], a, b),
     (a) => traceCall((from, _, to, count) => kernels.exponentiate(from, to, 1, 0, count), a, a),
   )
-  activate(arithmetic, activation, X, dy ? DY : undefined).slot = RESULT.slot
+  const lastOutput = activate(arithmetic, activation, X, dy ? DY : undefined)
+  lastOutput.slot = RESULT.slot // The last call writes straight to the result.
   return {
     scratch: slotCount * BLOCK_SIZE,
     run({ scratch }: { scratch: number }) {

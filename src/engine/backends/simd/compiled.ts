@@ -33,7 +33,7 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): CpuPlan {
     bytes += floats * 4
     return address
   }
-  const baseWeights = plan.model.base && holdBaseInHeap(heap, plan.model.base)
+  const baseWeights = plan.model.base && acquireBaseInHeap(heap, plan.model.base)
   const destroy = () => {
     baseWeights?.release()
     for (const address of addresses) heap.release(address)
@@ -44,6 +44,10 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): CpuPlan {
     const layout: PlanAddresses = {
       addressOf: ({ id }) => slots[plan.memory.slotByRegion.get(id) as number],
       labels: allocate(Math.ceil(labelBytes / 4)),
+      /**
+       * Stored images have one byte for each value. `table` maps each byte of each channel to its
+       * normalized value.
+       */
       pixels: allocate(plan.images.size / 4),
       crops: allocate(plan.batch),
       seeds: allocate(plan.batch),
@@ -69,7 +73,7 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): CpuPlan {
 }
 
 /** Copies a pretrained model's frozen weights into the heap, unless another plan has done so. */
-const holdBaseInHeap = (heap: Heap, baseWeights: Base) =>
+const acquireBaseInHeap = (heap: Heap, baseWeights: Base) =>
   acquireBaseWeights(heap, baseWeights, () => {
     const address = heap.allocate(baseWeights.size)
     unpackBaseWeights(baseWeights, heap.floats(address, baseWeights.size))

@@ -104,7 +104,7 @@ export function delegateParts(
   helpers: readonly Helper[],
   purpose: PartPurpose,
   model: Model,
-  { at, state }: { at: SimdVector; state: Float32Array | null },
+  { parameters, state }: { parameters: SimdVector; state: Float32Array | null },
   batch: Batch,
   parts: BatchPart[],
 ): (Promise<PartResult | null> | null)[] {
@@ -121,7 +121,7 @@ export function delegateParts(
     const partResults = helpers[thread - 1].computeParts(
       purpose,
       model,
-      { parameters: at.copy(), state },
+      { parameters: parameters.copy(), state },
       helperParts,
     )
     for (let i = first; i < end; i++)
@@ -144,8 +144,8 @@ export async function createHelperFunctions(backend: BackendName): Promise<Helpe
     state,
     parts,
   }: PartsJob): Promise<PartResult[]> {
-    const model =
-      models[typeof modelOrIndex === 'number' ? modelOrIndex : models.push(modelOrIndex) - 1]
+    if (typeof modelOrIndex !== 'number') models.push(modelOrIndex)
+    const model = typeof modelOrIndex === 'number' ? models[modelOrIndex] : modelOrIndex
     const computer = computers.get(model) ?? new PartComputer(model, heap, plans)
     computers.set(model, computer)
     const weights = new SimdVector(model.size, heap)

@@ -39,6 +39,7 @@ export function orthogonalizeInHeap(
 export const createFloat64Products =
   (heap: Heap): Products =>
   (a, b, { n, m, length, isSymmetric }) => {
+    // `allocate` counts float32 values, of which a float64 takes two.
     const addressA = heap.allocate(
       2 * (a.length + b.length + n * m + heap.kernels.multiplyLinesScratch(length)),
     )
@@ -76,13 +77,18 @@ export const createInt16NewtonSchulz =
     const gram = heap.allocate(2 * (shortSide * shortSide + size) + int16Scratch(columns, longSide))
     const polynomial = gram + 4 * shortSide * shortSide
     let x = polynomial + 4 * shortSide * shortSide
-    let next = x + 4 * size
-    const scratch = next + 4 * size
+    let nextX = x + 4 * size
+    const scratch = nextX + 4 * size
     const isWide = rows === shortSide
     heap.floats(x, size).set(values)
-    // In two steps, because the inverse of a tiny norm is beyond float32.
+    // X is scaled twice by the square root, because the inverse of a tiny norm would overflow
+    // float32.
     for (let half = 0; half < 2; half++) scale(x, Math.sqrt(inputScale), size)
     for (let i = 1; i <= iterations; i++) {
+      /**
+       * The arguments are: left factor, whether it is transposed, right factor, whether it is
+       * transposed, result, the three sizes, and an addend with its row stride (0: none).
+       */
       int16Multiply(x, !isWide, x, isWide, gram, shortSide, longSide, shortSide, 0, 0, scratch)
       int16Multiply(
         gram,
@@ -104,7 +110,7 @@ export const createInt16NewtonSchulz =
         false,
         isWide ? x : polynomial,
         false,
-        next,
+        nextX,
         rows,
         shortSide,
         columns,
@@ -112,8 +118,8 @@ export const createInt16NewtonSchulz =
         columns,
         scratch,
       )
-      scale(next, i === iterations ? a * outputScale : a, size)
-      ;[x, next] = [next, x]
+      scale(nextX, i === iterations ? a * outputScale : a, size)
+      ;[x, nextX] = [nextX, x]
     }
     values.set(heap.floats(x, size))
     heap.release(gram)

@@ -16,7 +16,10 @@ import type { Heap } from './heap.ts'
 import { type LayerHelper, SharedLayers } from './shared-layers.ts'
 import { SimdVector } from './vector.ts'
 
-/** There is one plan for each purpose and batch size. */
+/**
+ * Computes gradients, logits and evaluations of one model. There is one compiled plan for each
+ * purpose and batch size.
+ */
 export class PartComputer {
   /** BatchNorm's running statistics and the whitening filters; null if the model has neither. */
   readonly state: SimdVector | null
@@ -49,7 +52,7 @@ export class PartComputer {
     while (compiled.pendingRun) await compiled.pendingRun
     if (helpers.length > 0) {
       const stateBefore = this.state?.copy()
-      const { steps, places: addresses } = this.loadBatch(compiled, parameters, part, gradient)
+      const { steps, addresses } = this.loadBatch(compiled, parameters, part, gradient)
       compiled.pendingRun = this.sharedLayers.run(
         { layout: compiled.layout, steps },
         addresses,
@@ -59,6 +62,8 @@ export class PartComputer {
         compiled.pendingRun = undefined
       })
       if (isComplete) return this.readResults(compiled, part.labels.length)
+      // A helper has failed. The running statistics are restored, and this thread computes the part
+      // alone.
       if (stateBefore) this.state?.write(stateBefore)
     }
     this.run(compiled, parameters, part, gradient)
@@ -78,7 +83,11 @@ export class PartComputer {
     return this.heap.floats(compiled.layout.addressOf(logits), logits.size).slice()
   }
 
-  /** Other passes use the same plan, so this one copies its values aside at each stop. */
+  /**
+   * Begins a forward pass that can pause before each BatchNorm, for calibration. Other passes share
+   * the plan's memory, so this one saves its live values at each pause, and restores them when it
+   * continues.
+   */
   beginPass(parameters: SimdVector, part: Batch): PausedPass {
     let nextIndex = 0
     let savedValues = new Map<Region, Float32Array>()
@@ -89,7 +98,7 @@ export class PartComputer {
       const viewRegion = (region: Region) =>
         this.heap.floats(compiled.layout.addressOf(region), region.size)
       const stop = findStop(compiled.plan, meanOffset)
-      const { steps, places: addresses } = this.loadBatch(compiled, parameters, part, 0)
+      const { steps, addresses } = this.loadBatch(compiled, parameters, part, 0)
       for (const [region, values] of savedValues) viewRegion(region).set(values)
       const dueSteps = new Set(compiled.steps.slice(nextIndex, stop.index))
       for (const step of steps) if (dueSteps.has(step)) step.run(addresses)
@@ -109,7 +118,7 @@ export class PartComputer {
   }
 
   run(compiled: CpuPlan, parameters: SimdVector, batch: Batch, gradient = 0): void {
-    const { steps, places: addresses } = this.loadBatch(compiled, parameters, batch, gradient)
+    const { steps, addresses } = this.loadBatch(compiled, parameters, batch, gradient)
     for (const step of steps) step.run(addresses)
   }
 
@@ -152,7 +161,7 @@ export class PartComputer {
       scratch: scratchAddress,
     }
     // The first step creates normalized images from stored ones.
-    return { steps: areNormalized ? steps.slice(1) : steps, places: addresses }
+    return { steps: areNormalized ? steps.slice(1) : steps, addresses }
   }
 
   private readResults({ layout, plan }: CpuPlan, count: number): Float32Array<ArrayBuffer> {

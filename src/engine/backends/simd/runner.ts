@@ -31,7 +31,10 @@ export function createSimdRunner(
   const computer = new PartComputer(model, heap, plans)
   let lastLoss = Number.NaN
 
-  /** In evaluation, images do not affect each other, so any parts will do. */
+  /**
+   * Runs the forward pass of a batch in parts. In evaluation, images do not affect each other, so
+   * the size of the parts does not change the results.
+   */
   async function runForwardInParts(
     purpose: 'evaluation' | 'logits',
     parameters: SimdVector,
@@ -48,7 +51,7 @@ export function createSimdRunner(
       getHelpers(),
       purpose,
       model,
-      { at: parameters, state: computer.state?.copy() ?? null },
+      { parameters, state: computer.state?.copy() ?? null },
       batch,
       parts,
     )
@@ -121,22 +124,23 @@ interface GradientContext {
 }
 
 /**
- * Writes the gradient of a batch into `sum`, computing it in parts.
+ * Writes the gradient of a batch into `gradientSum`, computing it in parts.
  * @returns the plan's results for all images
  */
 async function computeGradientInParts(
   { model, heap, computer, helpers }: GradientContext,
   parameters: SimdVector,
   batch: Batch,
-  sum: SimdVector,
+  gradientSum: SimdVector,
 ): Promise<Float32Array> {
   const count = countExamples(model, batch)
   const parts = splitForGradient(model, count, batch.mode !== undefined)
+  // With BatchNorm, a batch is often a single part. Helpers then share the work of its layers.
   if (parts.length === 1)
     return computer.computeGradient(
       parameters,
       batch,
-      sum.address,
+      gradientSum.address,
       model.batchNormScope ? helpers : [],
     )
   const resultsPerExample = RESULTS_PER_PREDICTION * model.positions
@@ -147,13 +151,13 @@ async function computeGradientInParts(
     helpers,
     'gradient',
     model,
-    { at: parameters, state: stateBefore },
+    { parameters, state: stateBefore },
     batch,
     parts,
   )
   const partGradient = new SimdVector(model.size, heap)
   for (const [i, part] of parts.entries()) {
-    const gradient = i === 0 ? sum : partGradient
+    const gradient = i === 0 ? gradientSum : partGradient
     const helperResult = await delegatedResults[i]
     if (stateBefore && !helperResult) computer.state?.write(stateBefore)
     results.set(
@@ -167,9 +171,9 @@ async function computeGradientInParts(
     )
     if (helperResult?.gradient) gradient.write(helperResult.gradient)
     // Each gradient is the mean over its part's images, so it is weighted by their share.
-    if (i > 0) sum.add(part.count / count, partGradient)
-    else sum.scale(part.count / count)
-    // Each part's change of the running statistics has the same weight.
+    if (i > 0) gradientSum.add(part.count / count, partGradient)
+    else gradientSum.scale(part.count / count)
+    // Each part's change of the running statistics is weighted by the same share.
     const partState = helperResult ? helperResult.state : computer.state?.copy()
     if (stateBefore && stateAfter && partState)
       for (let k = 0; k < stateAfter.length; k++)

@@ -48,8 +48,8 @@ const MIN_CHANNELS = 16
 /** On smaller feature maps, sending the weights takes too long. */
 const MIN_PIXELS = 9
 /**
- * What is sent is a copy, so larger batches would need too much memory: 1.7 GB more for ResNet20
- * with 1,024 images.
+ * Helpers get copies of the values, so larger batches would need too much memory: 1.7 GB more for
+ * ResNet20 with 1,024 images.
  */
 const MAX_IMAGES = 128
 
@@ -70,7 +70,10 @@ interface HeapRange {
 }
 
 export class SharedLayers {
-  /** Arrays that have come back from helpers. New memory would take longer than copying into it. */
+  /**
+   * Arrays that have come back from helpers, for reuse. Allocating a new array takes longer than
+   * filling one.
+   */
   private readonly spareArrays: Float32Array<ArrayBuffer>[] = []
 
   constructor(private readonly heap: Heap) {}
@@ -84,25 +87,26 @@ export class SharedLayers {
     addresses: RunAddresses,
     helpers: readonly LayerHelper[],
   ): Promise<boolean> {
-    const pending: Promise<boolean>[] = []
-    // Later operations are not delegated, because this thread would have nothing to do meanwhile.
+    const pendingJobs: Promise<boolean>[] = []
+    // Operations after the last input gradient are not delegated, because this thread would have
+    // nothing to do meanwhile.
     const lastInputGradientIndex = steps.findLastIndex(
       ({ operation }) => operation.op === 'conv-input-gradient',
     )
     for (const [i, { operation, run }] of steps.entries()) {
       if (i > lastInputGradientIndex || !isWorthSharing(operation)) run(addresses)
       else if (operation.op === 'conv-filter-gradient')
-        pending.push(
+        pendingJobs.push(
           this.delegateFilterGradient(
             operation,
             layout,
             addresses,
-            helpers[pending.length % helpers.length],
+            helpers[pendingJobs.length % helpers.length],
           ),
         )
       else if (!(await this.shareForwardPass(operation, layout, addresses, helpers))) return false
     }
-    return (await Promise.all(pending)).every(Boolean)
+    return (await Promise.all(pendingJobs)).every(Boolean)
   }
 
   private async shareForwardPass(
@@ -114,7 +118,7 @@ export class SharedLayers {
     const { shape, x, y } = operation
     const threadCount = Math.min(shape.batch, helpers.length + 1)
     const findFirstImage = (thread: number) => Math.floor((shape.batch * thread) / threadCount)
-    const pending = helpers.slice(0, threadCount - 1).map((helper, i) => {
+    const pendingJobs = helpers.slice(0, threadCount - 1).map((helper, i) => {
       const [first, batch] = [findFirstImage(i + 1), findFirstImage(i + 2) - findFirstImage(i + 1)]
       const [input, output] = [x, y].map((region) => {
         const floatsPerImage = region.size / shape.batch
@@ -142,7 +146,7 @@ export class SharedLayers {
       this.heap.kernels,
       layout,
     ).run(addresses)
-    return (await Promise.all(pending)).every(Boolean)
+    return (await Promise.all(pendingJobs)).every(Boolean)
   }
 
   private delegateFilterGradient(

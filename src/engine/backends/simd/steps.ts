@@ -43,7 +43,7 @@ export interface PlanAddresses {
 
 /** An operation that is bound to its memory. */
 export interface BoundOperation {
-  /** number of floats that it needs in `Places.scratch` */
+  /** number of floats that it needs in `RunAddresses.scratch` */
   scratch?: number
   run(addresses: RunAddresses): void
 }
@@ -114,7 +114,8 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
           bias?.isFolded ? gradient + 4 * bias.offset : 0,
           scratch,
         )
-        // Stored runs depend on the order of this sum.
+        // An unfolded bias gets its gradient in a separate pass. The fused kernel adds in another
+        // order, which would change the results of stored runs.
         if (bias && !bias.isFolded)
           kernels.sumPositions(
             addressOf(dy),
@@ -234,6 +235,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
   ) => ({
     run({ gradient }) {
       const gradientAddress = gradient + 4 * offset
+      // Saving is done by adding the gradient to zeros.
       if (!adds) kernels.fillWith(addressOf(savedGradient), 0, size)
       kernels.add(
         gradientAddress,
@@ -274,6 +276,8 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
   ) => ({
     scratch: 2 * columns,
     run({ parameters, gradient, scratch }) {
+      // Frozen parameters have no place in the gradient vector, so their gradients go to scratch
+      // memory.
       const outputs: [number, number] = scale.isBase
         ? [scratch, scratch + 4 * columns]
         : [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
@@ -377,13 +381,13 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
       ),
   }),
   resize: (
-    { shape: { batch, height, width, channels }, side, factors: scaleAddress, offsets, x, y },
+    { shape: { batch, height, width, channels }, side, factors, offsets, x, y },
     kernels,
     { addressOf },
   ) => ({
     scratch: height * side,
     run({ scratch }) {
-      for (const [c, factor] of scaleAddress.entries())
+      for (const [c, factor] of factors.entries())
         kernels.resizeChannel(
           addressOf(x) + 4 * (c % channels),
           addressOf(y) + 4 * c,
@@ -551,10 +555,10 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
   ) => ({
     scratch: kernels.attentionScratch(tokens, width / heads),
     run({ parameters, scratch }) {
-      const scaleAddress = temperature ? parameters + 4 * temperature.offset : 0
+      const temperatureAddress = temperature ? parameters + 4 * temperature.offset : 0
       kernels.attention(
         addressOf(x),
-        scaleAddress,
+        temperatureAddress,
         attentionMasks.indexOf(mask),
         addressOf(y),
         addressOf(logSums),
@@ -575,17 +579,17 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     return {
       scratch: kernels.attentionScratch(tokens, width / heads),
       run({ parameters, gradient, scratch }) {
-        const [scaleAddress, outputs] = temperature
+        const [temperatureAddress, temperatureGradient] = temperature
           ? [parameters + 4 * temperature.offset, gradient + 4 * temperature.offset]
           : [0, 0]
         const inputs = [
           addressOf(x),
-          scaleAddress,
+          temperatureAddress,
           attentionMasks.indexOf(mask),
           addressOf(logSums),
           addressOf(dy),
           addressOf(dx),
-          outputs,
+          temperatureGradient,
         ] as const
         kernels.attentionGradient(...inputs, batch, tokens, width, heads, scratch)
       },
@@ -626,6 +630,8 @@ export function bindOperation(
   layout: PlanAddresses,
 ): BoundOperation {
   const bound = (binders[operation.op] as Binder<Operation['op']>)(operation, kernels, layout)
+  // Frozen and folded parameters are in their own vectors, whose address replaces that of the
+  // parameters.
   const source = getParameterSource(operation)
   const parameters = source !== 'parameters' && layout[source]
   return parameters

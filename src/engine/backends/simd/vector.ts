@@ -151,6 +151,10 @@ export class SimdVector implements Vector {
     this.heap.release(this.address)
   }
 
+  /**
+   * Adds a times a dense message, chunk by chunk. The message is plain values, quantized codes, or
+   * a weighted sum (`terms`) of quantized messages.
+   */
   private addDense(a: number, m: Extract<Message, { kind: 'dense' }>): this {
     const { heap, size } = this
     const [sum, decodedTerm, codes] = [0, 1, 2].map(() => heap.allocate(CHUNK_SIZE))

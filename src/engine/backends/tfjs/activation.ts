@@ -10,8 +10,8 @@ const arithmetic = createArithmetic<tf.Tensor>(
 )
 
 /**
- * Computes an activation by its formula in models/activations.ts. Its derivative comes from there
- * too, because tfjs has others at the kinks.
+ * Computes an activation by its formula in models/activations.ts. The derivative comes from there
+ * too, because tfjs defines it differently at the kinks.
  */
 export function activation(x: tf.Tensor, definition: Activation): tf.Tensor {
   const withGradient = tf.customGrad((...args) => {

@@ -3,8 +3,8 @@ import { asRows, columnSum } from './layer-parts.ts'
 
 /** Computes x W + b over the last axis. */
 export function dense(x: tf.Tensor, weight: tf.Tensor2D, bias: tf.Tensor1D | null): tf.Tensor {
-  // With one row per image, the gradient of tfjs is fast enough. The hand-written one adds up in
-  // another order, so stored runs would no longer repeat bitwise.
+  // With one row per image, the built-in gradient of tfjs is fast enough. The hand-written one
+  // below adds in another order, which would change the results of stored runs.
   if (x.rank === 2) {
     const y = tf.matMul(x as tf.Tensor2D, weight)
     return bias ? tf.add(y, bias) : y

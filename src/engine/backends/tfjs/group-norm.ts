@@ -39,11 +39,11 @@ export function groupNorm(
       const positions = height * width
       // The gradient of `normalized` is scale dy, so both group means weight channels by their
       // scale.
-      const a = averageWithinGroups(tf.mul(meanDy, scale), groups)
-      const b = averageWithinGroups(tf.mul(meanProduct, scale), groups)
+      const groupMeanDy = averageWithinGroups(tf.mul(meanDy, scale), groups)
+      const groupMeanProduct = averageWithinGroups(tf.mul(meanProduct, scale), groups)
       const dx = tf.sub(
         tf.mul(dy, tf.mul(scale, invStd)),
-        tf.mul(invStd, tf.add(a, tf.mul(normalized, b))),
+        tf.mul(invStd, tf.add(groupMeanDy, tf.mul(normalized, groupMeanProduct))),
       )
       const dScale = tf.mul(tf.sum(meanProduct.reshape([count, -1]), 0), positions)
       const dBias = tf.mul(tf.sum(meanDy.reshape([count, -1]), 0), positions)
@@ -55,8 +55,8 @@ export function groupNorm(
 }
 
 /**
- * EvoNorm-S0 of [N, H, W, C], as in models/types.ts. tfjs finds its gradient, so it checks the
- * formula that the other engines use.
+ * EvoNorm-S0 of [N, H, W, C], as in models/types.ts. Its gradient is left to tfjs's automatic
+ * differentiation, so it serves as a check of the hand-written gradients of the other backends.
  */
 export function evoNorm(
   x: tf.Tensor4D,

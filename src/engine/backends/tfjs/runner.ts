@@ -153,13 +153,13 @@ function runForward(
   batch: Batch,
   context: Omit<LayerContext, 'parameter'>,
 ): tf.Tensor {
-  const byName = new Map(
+  const tensorsByName = new Map(
     [...model.parameters, ...(model.base?.parameters ?? [])].map((parameter, i) => [
       parameter.name,
       parameters[i],
     ]),
   )
-  const parameter: LayerContext['parameter'] = ({ name }) => byName.get(name) as tf.Tensor
+  const parameter: LayerContext['parameter'] = ({ name }) => tensorsByName.get(name) as tf.Tensor
   const values: tf.Tensor[] = []
   for (const node of model.nodes) {
     const tensors =

@@ -23,10 +23,11 @@ export function crop(
       Math.max(0, from[k] + count * step[k] - size),
     ]
     const padded = tf.pad(y.reshape([-1, size, innerSize]), [[0, 0], padding, [0, 0]], paddingValue)
-    const steps = padded
+    // The axis is cut into blocks of `step` entries, and the first of each block is kept.
+    const strideBlocks = padded
       .slice([0, Math.max(0, from[k]), 0], [-1, count * step[k], -1])
       .reshape([-1, step[k], innerSize])
-    y = steps.slice([0, 0, 0], [-1, 1, -1]).reshape(y.shape.with(k + 1, count))
+    y = strideBlocks.slice([0, 0, 0], [-1, 1, -1]).reshape(y.shape.with(k + 1, count))
   }
   return y
 }

@@ -57,6 +57,7 @@ export async function openSeparateDevice(
 /** A self-test may take this many times as long as the compilation of one shader. */
 const SELF_TEST_TIMEOUT_FACTOR = 3
 
+/** An open WebGPU device with its compiled shaders and the results of its self-tests. */
 export class Gpu {
   private vectorTest: Promise<string | null> | null = null
   /**
@@ -106,7 +107,7 @@ export class Gpu {
     return {
       choice,
       vectors: (size) => ({ size, zeros: () => new GpuVector(size, vectors) }),
-      runner: (model, together) => createWgslRunner(model, parts, together),
+      runner: (model, workerCount) => createWgslRunner(model, parts, workerCount),
       usable: () => commands.usable,
       allocations: () => commands.bufferCount,
     }
@@ -117,7 +118,8 @@ export class Gpu {
     const tiles = getTiles(kernels, readDeviceLimits(commands.device))
     const plans = new PlanCache(async (plan: NetworkPlan, networks) => {
       const lossScale = this.name === 'wgsl-f16' ? markFloat16Regions(plan.operations) : 1
-      // The host reads them, and a plan for logits has no loss that would keep them in float32.
+      // The logits stay float32, because the host reads them. In a plan without a loss, nothing
+      // else ensures that.
       plan.logits.half = false
       const compiled = await compileForGpu(plan, commands, pipelines, {
         tiles,
@@ -144,7 +146,9 @@ export class Gpu {
     return work.map(({ kernel }) => generateShader(kernel)).join()
   }
 
-  /** After an error, unlike after a loss, the device would keep its memory. */
+  /**
+   * Destroys the device. A device that has only reported an error would otherwise keep its memory.
+   */
   close(): void {
     this.commands.fail('the GPU was closed')
     this.commands.device.destroy()
@@ -179,10 +183,11 @@ export class Gpu {
     return result
   }
 
-  /** Other kernels would wait behind those that hang, so the device is given up. */
+  /** Gives the device up if a test hangs, because all later kernels would wait behind it. */
   private enforceDeadline<T>(test: Promise<T>): Promise<T> {
     return this.testDeadline.watch('the self-test', test).catch((error) => {
-      this.commands.fail(getErrorMessage(error), true)
+      const areKernelsToBlame = true
+      this.commands.fail(getErrorMessage(error), areKernelsToBlame)
       throw error
     })
   }

@@ -10,10 +10,10 @@ import { LabError } from '../../base/errors.ts'
 import { sleep, yieldToMessages } from '../../base/yield.ts'
 
 /** The largest number of uploaded bytes in one submission. */
-const ARENA_BYTES = 8 << 20
+const UPLOAD_BUFFER_BYTES = 8 << 20
 /**
- * Results share a read-back up to this size, which is that of the model and the tracker of a ViT
- * several times over.
+ * Results share one read-back up to this size. That is enough for several copies of a ViT's
+ * weights.
  */
 const RESULTS_BYTES = 16 << 20
 /**
@@ -29,7 +29,7 @@ const MAX_PASSES = 500
 const MIN_STAGING_BYTES = 4_096
 /** alignment of uniform blocks at changing offsets */
 const ALIGNMENT = 256
-export const MAX_UPLOAD_BYTES = ARENA_BYTES / 4
+export const MAX_UPLOAD_BYTES = UPLOAD_BUFFER_BYTES / 4
 /** When reading fails, this is how long to wait for the reason. A busy browser takes its time. */
 const LOSS_REASON_TIMEOUT_MS = 2_000
 /**
@@ -38,7 +38,10 @@ const LOSS_REASON_TIMEOUT_MS = 2_000
  */
 const isFirefox = globalThis.navigator?.userAgent?.includes('Firefox') ?? false
 const FIREFOX_POLL_MS = 2
-/** Beside a longer wait for a result, the few milliseconds that nudging saves do not matter. */
+/**
+ * Nudging (see `nudgeUntil`) stops after this time, since the few milliseconds that it saves do not
+ * matter in a longer wait.
+ */
 const MAX_NUDGING_MS = 100
 
 /**
@@ -89,7 +92,7 @@ export class Commands {
   private encoder: GPUCommandEncoder | null = null
   private pass: GPUComputePassEncoder | null = null
   readonly uploads: GPUBuffer
-  private readonly hostUploads = new Uint8Array(ARENA_BYTES)
+  private readonly hostUploads = new Uint8Array(UPLOAD_BUFFER_BYTES)
   private uploadedBytes = 0
   private flops = 0
   private passes = 0
@@ -117,7 +120,7 @@ export class Commands {
         this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
     })
     this.uploads = this.createBuffer(
-      ARENA_BYTES,
+      UPLOAD_BUFFER_BYTES,
       GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM,
       'uploads',
     )
@@ -198,7 +201,7 @@ export class Commands {
     if (bytes > MAX_UPLOAD_BYTES)
       throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${MAX_UPLOAD_BYTES}`)
     if (this.passes >= MAX_PASSES) this.submit()
-    if (this.uploadedBytes + bytes > ARENA_BYTES) this.submit()
+    if (this.uploadedBytes + bytes > UPLOAD_BUFFER_BYTES) this.submit()
     const offset = this.uploadedBytes
     this.uploadedBytes = Math.ceil((offset + bytes) / ALIGNMENT) * ALIGNMENT
     return { offset, bytes: this.hostUploads.subarray(offset, offset + bytes) }
@@ -250,7 +253,8 @@ export class Commands {
     else this.copy(from, { buffer: this.results, offset: result.offset }, size)
     return {
       read: async () => {
-        // Other workers of this thread may be about to read, too.
+        // If the copy is not submitted yet, other workers of this thread get a chance to add their
+        // reads to the same submission.
         if (this.submitCount === submitCount) await yieldToMessages()
         if (this.submitCount === submitCount) this.submit()
         readBack.arrival ??= this.fetchResults(readBack)
@@ -289,11 +293,16 @@ export class Commands {
     for (const buffer of this.buffersToDestroy.splice(0)) buffer.destroy()
   }
 
+  /**
+   * Closes the current read-back: records the copy of its results to a staging buffer, which the
+   * host can map.
+   */
   private endReadBack(from: BufferPosition = { buffer: this.results }): void {
     const { readBack } = this
     this.readBack = createReadBack()
     if (readBack.results.size === 0) return
-    // Powers of two, so that there are few sizes to keep.
+    // Sizes are rounded up to powers of two, so that few different staging buffers are kept. A
+    // result that exceeds the results buffer gets a staging buffer of its own size.
     const size =
       readBack.bytes > RESULTS_BYTES
         ? Math.ceil(readBack.bytes / 16) * 16

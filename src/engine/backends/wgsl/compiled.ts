@@ -37,7 +37,10 @@ export interface Dispatch {
 /** A plan on the device, with all buffers and bind groups created and all shaders compiled. */
 export interface GpuPlan {
   plan: NetworkPlan
-  /** number of networks, each with memory of its own, that it can compute at once */
+  /**
+   * The number of networks that it can compute at once. A network is one simulated worker's copy of
+   * the model, with memory of its own.
+   */
   networks: number
   /**
    * Returns where a network's part of the memory begins. In that of `pixels`, each word has four
@@ -54,7 +57,8 @@ export interface CompileOptions {
   /** The factor by which gradients are multiplied while they are float16 (float16-storage.ts). */
   lossScale?: number
   /**
-   * number of networks to compute at once; there can be fewer in the plan, depending on their size
+   * The number of networks to compute at once. The plan gets fewer if they do not all fit into
+   * memory.
    */
   networks?: number
 }

@@ -8,10 +8,10 @@ import { listRegions, type Operation, type Region } from '../../plan/operations.
 import type { Binding, ElementType, Kernel } from './kernel.ts'
 
 /**
- * Gradients of activations are multiplied by this and the number of predictions while they are
- * float16. For one prediction, the largest were 2^2 (a GPT before training), and typical ones of a
- * layer at least 2^-16 (a CNN that knows its images). This puts them between 2^-8 and 2^10. Float16
- * reaches from 2^-14, with full precision, to 2^16.
+ * The loss scale is this factor times the number of predictions in a batch. Measured for one
+ * prediction, the largest gradients were 2^2 (a GPT before training), and the typical gradient of a
+ * layer was at least 2^-16 (a fully trained CNN). Scaling puts them between 2^-8 and 2^10. Float16
+ * has full precision from 2^-14 to 2^16.
  */
 const GRADIENT_SCALE = 2 ** 8
 
@@ -25,7 +25,9 @@ export function markFloat16Regions(operations: Operation[]): number {
   const float32Regions = new Set(operations.flatMap(listFloat32Regions))
   for (const region of operations.flatMap(listRegions)) region.half = !float32Regions.has(region)
   const loss = operations.find((operation) => 'dLogits' in operation)
-  return loss ? GRADIENT_SCALE * 2 ** (32 - Math.clz32(loss.rows - 1)) : 1
+  if (!loss) return 1
+  const rowsAsPowerOfTwo = 2 ** (32 - Math.clz32(loss.rows - 1))
+  return GRADIENT_SCALE * rowsAsPowerOfTwo
 }
 
 function listFloat32Regions(operation: Operation): Region[] {
@@ -74,10 +76,12 @@ export const getElementBytes = ({ memory, type }: Binding): number =>
   bytesByType[type] / (isFloat16(memory) ? 2 : 1)
 
 /**
- * Returns WGSL for the functions by which a kernel's body reads and writes a buffer, as far as it
- * uses them. A loaded float16 is multiplied by one, which compilers cannot know. Otherwise AMD's
- * converts it again in each multiplication that uses it, which takes twice as long.
- * @param hasSeveralNetworks whether the dispatch computes several networks
+ * Returns WGSL for the load and store functions of a buffer, as far as a kernel's body uses them.
+ *
+ * A loaded float16 is multiplied by `min(g.threads, 1)`, which is always 1, but not known to the
+ * compiler. Without that, AMD's compiler converts the value again in each multiplication that uses
+ * it, which takes twice as long.
+ * @param hasSeveralNetworks whether the dispatch computes several workers' copies of the model
  */
 export function generateAccessors(
   name: string,

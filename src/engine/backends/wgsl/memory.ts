@@ -80,9 +80,8 @@ export class BufferMemory {
       maxStorageBufferBindingSize / Math.max(...sizes),
       MAX_BYTES / sizes.reduce((sum, size) => sum + size, 0),
     )
-    this.networks = Math.ceil(
-      requestedNetworks / Math.ceil(requestedNetworks / Math.max(1, Math.floor(fittingNetworks))),
-    )
+    const passCount = Math.ceil(requestedNetworks / Math.max(1, Math.floor(fittingNetworks)))
+    this.networks = Math.ceil(requestedNetworks / passCount)
   }
 
   allocate(commands: Commands): void {

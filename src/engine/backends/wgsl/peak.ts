@@ -62,8 +62,9 @@ export async function measurePeakGflops(
 }
 
 /**
- * The compiler does not know factor and summand, so it cannot simplify the loop. They bring all
- * values close to 2, so nothing is written.
+ * Creates a kernel that only multiplies and adds. Its factor and summand come from the uniform
+ * block, so the compiler cannot simplify the loop. All values converge to 2, so the final store
+ * never runs; it only keeps the loop from being removed.
  */
 function createMultiplyAddKernel(accumulators: number, rounds: number): Kernel {
   return {

@@ -35,14 +35,14 @@ export interface WgslRunnerParts {
 }
 
 /**
- * How many steps are submitted before the first loss is awaited. That is enough for steps of 2 ms,
- * although browsers take some milliseconds to report that one is done.
+ * How many steps are submitted before the first loss is awaited. Browsers take some milliseconds to
+ * report a finished step, and this many keep the GPU busy even with steps of 2 ms.
  */
 const STEPS_AHEAD = 4
 
 /**
- * The largest number of predictions to evaluate at a time. For text, more would need buffers that
- * devices need not have.
+ * The largest number of predictions to evaluate at a time. For text, more would need larger buffers
+ * than WebGPU guarantees.
  */
 const MAX_PREDICTIONS = 8_192
 
@@ -75,8 +75,9 @@ export function createWgslRunner(
   const compile = (batch: number, purpose: Purpose, mode?: Mode) =>
     plans.get(model, batch, purpose, { mode, networks: purpose === 'gradient' ? workerCount : 1 })
   /**
-   * A run can come to need further plans, such as one for another batch size. If that fails,
-   * the run goes on as after a lost device.
+   * Returns a plan that has passed its self-test. A run can need further plans later, such as one
+   * for another batch size. If such a plan fails, the device is given up, and the run recovers as
+   * after a lost device.
    */
   async function getVerifiedPlan(batch: number, purpose: Purpose, mode?: Mode) {
     try {
@@ -85,7 +86,8 @@ export function createWgslRunner(
       verifiedPlans?.add(compiled)
       return compiled
     } catch (error) {
-      if (verifiedPlans) commands.fail(getErrorMessage(error), true)
+      const areKernelsToBlame = true
+      if (verifiedPlans) commands.fail(getErrorMessage(error), areKernelsToBlame)
       throw error
     }
   }
@@ -176,7 +178,8 @@ export function createWgslRunner(
         const compiled = await compile(size, purpose, mode).finally(advance)
         return verify({ purpose, compiled, mode }).finally(advance)
       })
-      // After a failure the caller frees the plans, which no test may be using then.
+      // All tests must have ended before an error is thrown, because the caller then frees their
+      // plans.
       await Promise.allSettled(tests)
       const [trainingTest] = await Promise.all(tests)
       verifiedPlans ??= new Set()

@@ -66,12 +66,15 @@ const tolerancesByBackend: Record<WgslName, Tolerances> = {
 const TENSOR_TOLERANCE = 5e-2
 /** Where the two largest logits are nearly equal, rounding decides the prediction. */
 const MAX_DIFFERING_SHARE = 0.05
-/** The most different examples of the first network, and of each other one. */
-const [MAX_EXAMPLES, MAX_OTHER_EXAMPLES] = [16, 4]
+/** The largest number of distinct examples for the first network of a dispatch. */
+const MAX_EXAMPLES = 16
+/** The same for each further network. */
+const MAX_OTHER_EXAMPLES = 4
 const MIN_VALUES_PER_CHANNEL = 8
 /**
- * An input of a ReLU can be zero within rounding errors by chance, and among many networks that is
- * likely. Such a network gets other data.
+ * An input of a ReLU can be so close to zero that GPU and CPU round it to different sides. Among
+ * many networks, that is likely to happen. So a network that fails narrowly is tested again with
+ * other data, up to this many times.
  */
 const MAX_ATTEMPTS = 6
 /**
@@ -110,29 +113,31 @@ export async function runSelfTest(
 ): Promise<SelfTest | string> {
   const { plan, networks } = testedPlan.compiled
   const tolerances = tolerancesByBackend[backend]
-  const oracle = (await openOracle()).runner(plan.model)
+  const cpuRunner = (await openReferenceBackend()).runner(plan.model)
   const untestedNetworks = new Set(Array(networks).keys())
   const result = { loss: 0, gradient: 0, speedup: 0 }
   const trials: Trial[] = []
   try {
     for (let attempt = 0; untestedNetworks.size > 0; attempt++) {
-      // A network keeps its labels, so that another try cannot avoid a class whose gradient is
-      // wrong.
+      // Seeds advance by a multiple of the number of classes, so a network keeps its labels.
+      // Otherwise another attempt could avoid a class whose gradient is wrong.
       const firstSeed = attempt * networks * plan.model.classes
       for (const network of untestedNetworks)
-        trials[network] = await createTrial(testedPlan, oracle, network, firstSeed + network)
+        trials[network] = await createTrial(testedPlan, cpuRunner, network, firstSeed + network)
       const [gpuOutcomes, gpuMs] = await measureTime(() =>
         computeOnGpu(vectors, testedPlan, trials),
       )
       for (const network of untestedNetworks) {
         const [trial, gpuOutcome] = [trials[network], gpuOutcomes[network]]
-        const [cpuOutcome, cpuMs] = await measureTime(() => computeOnCpu(oracle, testedPlan, trial))
+        const [cpuOutcome, cpuMs] = await measureTime(() =>
+          computeOnCpu(cpuRunner, testedPlan, trial),
+        )
         const findFaultGiven = (perturbed: Outcome) =>
           findFault(plan.model, gpuOutcome, cpuOutcome, perturbed, tolerances)
         const findFaultAfterPerturbing = async (perturbation: number) =>
-          findFaultGiven(await computeOnCpu(oracle, testedPlan, trial, perturbation))
-        // A ReLU that one perturbation flips by chance must not excuse a fault. What the network
-        // really amplifies shows in both directions.
+          findFaultGiven(await computeOnCpu(cpuRunner, testedPlan, trial, perturbation))
+        // An error counts as rounding only if perturbations in both directions explain it. A single
+        // one could flip a ReLU by chance, and so excuse a real fault.
         const fault =
           findFaultGiven(cpuOutcome) &&
           ((await findFaultAfterPerturbing(tolerances.perturbation)) ??
@@ -158,13 +163,13 @@ export async function runSelfTest(
     }
     return result
   } finally {
-    oracle.dispose()
+    cpuRunner.dispose()
   }
 }
 
 async function createTrial(
   testedPlan: TestedPlan,
-  oracle: ModelRunner,
+  cpuRunner: ModelRunner,
   network: number,
   seed: number,
 ): Promise<Trial> {
@@ -189,7 +194,7 @@ async function createTrial(
   // With running statistics that do not fit the weights, activations would grow from layer to
   // layer.
   const { statistics } = await computeOnCpu(
-    oracle,
+    cpuRunner,
     { purpose: 'gradient' },
     { ...trial, distinctExamples: createTrialBatch(model, MAX_EXAMPLES, seed) },
   )
@@ -367,7 +372,7 @@ async function measureTime<T>(work: () => Promise<T>): Promise<[result: T, ms: n
 }
 
 /** Opens the backend to compare with. Its code is loaded only for this. */
-async function openOracle(): Promise<Backend> {
+async function openReferenceBackend(): Promise<Backend> {
   const choice = { reason: 'self-test', adapter: null, hardware: false, selfTest: null }
   if (hasSimd())
     return (await import('../simd/backend.ts')).openSimdBackend({ ...choice, name: 'simd' })

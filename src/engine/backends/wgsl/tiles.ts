@@ -36,7 +36,7 @@ export interface Tiles {
    * (kernels/index.ts)
    */
   usesWorkgroupMemory: boolean
-  /** the most threads of such a group: 256, or 128 in compatibility mode */
+  /** the largest number of threads (lanes) in a workgroup: 256, or 128 in compatibility mode */
   lanes: 128 | 256
   /**
    * the fewest threads of a subgroup, if sums over a workgroup use subgroup operations; otherwise 0

@@ -33,17 +33,19 @@ interface WaitingStep {
 }
 
 /**
- * After this many turns of the event loop without another step, all other workers wait for
- * something else, perhaps for those that are here.
+ * Waiting steps are recorded after this many turns of the event loop in which no further step has
+ * arrived. The missing workers then wait for something else, perhaps for the results of these
+ * steps.
  */
 const MAX_QUIET_TURNS = 3
 /**
- * Steps wait for this many results at most, because somebody else could use the device without end.
+ * Steps keep waiting while other GPU results arrive, since each may release another worker. They
+ * wait for at most this many, because another user could keep the device busy forever.
  */
-const MAX_RESULTS = 100
+const MAX_AWAITED_RESULTS = 100
 
 export class StepBatcher {
-  private waiting: WaitingStep[] = []
+  private waitingSteps: WaitingStep[] = []
 
   constructor(
     private readonly commands: Commands,
@@ -53,46 +55,50 @@ export class StepBatcher {
   /** Resolves when the step is recorded. */
   record(step: TrainingStep): Promise<PendingRead> {
     return new Promise((resolve, reject) => {
-      this.waiting.push({ step, resolve, reject })
-      if (this.waiting.length === this.compiled.networks) this.recordWaiting()
-      else if (this.waiting.length === 1) void this.recordWhenQuiet()
+      this.waitingSteps.push({ step, resolve, reject })
+      if (this.waitingSteps.length === this.compiled.networks) this.recordWaiting()
+      else if (this.waitingSteps.length === 1) void this.recordWhenQuiet()
     })
   }
 
   private async recordWhenQuiet(): Promise<void> {
-    const group = this.waiting
+    const group = this.waitingSteps
     let [quietTurns, resultCount, lastGroupSize] = [0, 0, group.length]
-    while (this.waiting === group && quietTurns < MAX_QUIET_TURNS && resultCount < MAX_RESULTS) {
+    while (
+      this.waitingSteps === group &&
+      quietTurns < MAX_QUIET_TURNS &&
+      resultCount < MAX_AWAITED_RESULTS
+    ) {
       const result = this.commands.nextResult()
       await (result ?? yieldToMessages())
       if (result) resultCount++
       quietTurns = result || group.length > lastGroupSize ? 0 : quietTurns + 1
       lastGroupSize = group.length
     }
-    if (this.waiting === group) this.recordWaiting()
+    if (this.waitingSteps === group) this.recordWaiting()
   }
 
   private recordWaiting(): void {
     const { commands, compiled } = this
-    const waiting = this.waiting.filter(({ step }) => !step.hasWorkerLeft())
-    for (const { step, reject } of this.waiting)
+    const liveSteps = this.waitingSteps.filter(({ step }) => !step.hasWorkerLeft())
+    for (const { step, reject } of this.waitingSteps)
       if (step.hasWorkerLeft())
         reject(new Error('the worker has left before its step was computed'))
-    this.waiting = []
-    if (waiting.length === 0) return
+    this.waitingSteps = []
+    if (liveSteps.length === 0) return
     try {
-      const steps = waiting.map(({ step }) => step)
+      const steps = liveSteps.map(({ step }) => step)
       recordNetworks(commands, compiled, steps)
       const { size, stateSize } = compiled.plan.model
       steps.forEach(({ gradient, state }, network) => {
         commands.copy(compiled.locate('gradient', network), gradient, size * 4)
         if (state) commands.copy(compiled.locate('state', network), state, stateSize * 4)
       })
-      waiting.forEach(({ step, resolve }, network) => {
+      liveSteps.forEach(({ step, resolve }, network) => {
         resolve(recordResultsRead(commands, compiled, step.batch, network))
       })
     } catch (error) {
-      for (const { reject } of waiting) reject(error)
+      for (const { reject } of liveSteps) reject(error)
     }
   }
 }

@@ -26,7 +26,8 @@ import {
 /**
  * The pixels of a filter gradient are cut into slices until there are this many threads or slices.
  */
-const [ENOUGH_THREADS, MAX_SLICES] = [2 ** 16, 256]
+const ENOUGH_THREADS = 2 ** 16
+const MAX_SLICES = 256
 
 /**
  * Chooses the width of the vectors, and counts the channels in them.

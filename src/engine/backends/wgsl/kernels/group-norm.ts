@@ -100,6 +100,10 @@ export function groupNormGradient(
       },
       threads: batch * groups,
       loops: [perGroup, chunking.chunks],
+      /**
+       * Each image has six coefficients for each channel: the four that `normGradient` reads, then
+       * the sums for the gradients of bias and scale.
+       */
       coefficients: batch * 6 * channels,
       body: `
 let n = i / g.groups;

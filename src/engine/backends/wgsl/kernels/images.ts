@@ -8,8 +8,9 @@ import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, repeatLines } from '../kernel.ts'
 
 /**
- * Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has row, column and
- * flags of each image (stored-images.ts).
+ * Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has three integers for
+ * each image (stored-images.ts): a row shift, a column shift, and flags. Flag 1 mirrors the image,
+ * and flag 2 reflects it at the edges instead of padding it.
  */
 export function images({
   shape: { batch, height, width, channels },

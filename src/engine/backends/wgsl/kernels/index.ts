@@ -197,8 +197,8 @@ export function generateKernels(
   lossScale = 1,
 ): { work: PlannedKernel[]; slices: GradientSlices } {
   const slices = new GradientSlices(tiles.lanes)
-  // Workgroup kernels finish their gradients only at the end of the step, but a tied one is needed
-  // on the way.
+  // Workgroup kernels finish their gradients only at the end of the step. The gradient of a tied
+  // parameter is needed earlier, so its layers use the plain kernels.
   const canUseWorkgroups = (...someOperations: Operation[]) =>
     tiles.usesWorkgroupMemory &&
     !someOperations.flatMap(listLayerParameters).some(({ isTied }) => isTied)
@@ -222,8 +222,8 @@ export function generateKernels(
       operation ? generateForOperation(operation).map((kernel) => ({ kernel, operation })) : [],
     )
   })
-  // These read the finished gradient, so they come after its sum, where it has no loss scale any
-  // more.
+  // The kernels of `fold-gradient` read the finished gradient. So they come after the final sum,
+  // which has also removed the loss scale.
   const needsFinishedGradient = ({ operation }: PlannedKernel) => operation?.op === 'fold-gradient'
   const scaledWork = [
     ...work.filter((planned) => !needsFinishedGradient(planned)),

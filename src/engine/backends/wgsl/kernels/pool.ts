@@ -78,6 +78,8 @@ store_out(i, largest);`
 export function maxPoolGradient(operation: OperationOf<'max-pool-gradient'>): Kernel[] {
   const { shape, x, y, dy, dx } = operation
   if (!areWindowsDisjoint(shape)) return [gatheredMaxPoolGradient(operation)]
+  // `left` is the gradient that is not assigned yet, so only the first of several equal maxima gets
+  // it.
   const routeGradient = (type: string) => `let takes = load_x(at) == largest;
 store_out(at, select(${type}(), left, takes));
 left = select(left, ${type}(), takes);`
@@ -138,11 +140,11 @@ store_out(i, sum);`
 /** Returns WGSL for the number of pixels that the mean at (oy, ox) is over. */
 function countWindowPixels(shape: WindowShape, countsPadding: boolean): string {
   const countInside = (
-    memory: string,
+    outputIndex: string,
     side: string,
     { kernel, stride, pad } = shape.across ?? shape,
   ) =>
-    `(min(${side}, ${memory} * ${stride} + ${kernel} - ${pad}) - max(0, ${memory} * ${stride} - ${pad}))`
+    `(min(${side}, ${outputIndex} * ${stride} + ${kernel} - ${pad}) - max(0, ${outputIndex} * ${stride} - ${pad}))`
   return `f32(${countsPadding ? countTaps(shape) : `${countInside('oy', 'g.height', shape)} * ${countInside('ox', 'g.width')}`})`
 }
 

@@ -1,10 +1,13 @@
 /* Compiles the shaders for vectors, and records their dispatches. */
 
 import { type Commands, MAX_UPLOAD_BYTES } from '../commands.ts'
-import { WORKGROUP_SIZE } from '../kernel.ts'
+import { WORKGROUP_SIZE, WORKGROUPS_PER_ROW } from '../kernel.ts'
 import type { Pipeline, Pipelines } from '../pipelines.ts'
 import { FLOATS, INTEGERS, type VectorShader, vectorShaders } from './shaders.ts'
 
+/** The largest number of workgroups that WebGPU allows in one dimension. */
+const MAX_GRID_SIDE = 65_535
+/** The size of the uniform block, in 32-bit words. */
 const BLOCK_WORDS = INTEGERS.length + FLOATS.length
 /** The largest number of positions with their values that one dispatch can upload. */
 export const MAX_UPLOADED_ENTRIES = (MAX_UPLOAD_BYTES - 4 * BLOCK_WORDS) / 8
@@ -63,7 +66,8 @@ export class VectorKernels {
     threads: number,
     { words = [], values = [], ...otherFields }: ShaderArguments = {},
   ): void {
-    // All of them must be in one upload, because a second one might end up in the next submission.
+    // The uniform block, the words and the values must be in one upload, because a second upload
+    // might end up in the next submission.
     const valuesOffset = BLOCK_WORDS + words.length
     const { offset, bytes } = this.commands.reserveUpload(4 * (valuesOffset + values.length))
     const fields = {
@@ -81,7 +85,9 @@ export class VectorKernels {
     asFloats.set(values, valuesOffset)
     const workgroupCount = Math.ceil(threads / WORKGROUP_SIZE)
     const grid: [number, number] =
-      workgroupCount <= 65_535 ? [workgroupCount, 1] : [32_768, Math.ceil(workgroupCount / 32_768)]
+      workgroupCount <= MAX_GRID_SIDE
+        ? [workgroupCount, 1]
+        : [WORKGROUPS_PER_ROW, Math.ceil(workgroupCount / WORKGROUPS_PER_ROW)]
     const { pipeline, layout } = this.pipelines[shader]
     this.commands.dispatch(pipeline, this.getBindGroup(buffers, layout), grid, [offset])
   }

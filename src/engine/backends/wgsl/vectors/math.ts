@@ -1,6 +1,8 @@
 /*
  * Clipping, Muon's orthogonalization, top-k and quantization on the GPU, so that no whole vector
- * has to be read back for them.
+ * has to be read back for them. `kernels.run` dispatches a shader of shaders.ts with its buffers,
+ * its number of threads and its arguments: the floats `a` and `b`, some integers, and the tables
+ * `words` and `values`.
  */
 
 import type { Message } from '../../../base/message.ts'
@@ -22,7 +24,19 @@ const MAX_MULTIPLY_ADDS = 2e9
 const VALUES_PER_THREAD = 64
 
 /** Where a matrix is: its offset, and the distances between its rows and between its columns. */
-type MatrixLayout = [offset: number, row: number, column: number]
+type MatrixLayout = [offset: number, rowStride: number, columnStride: number]
+
+const transposeLayout = ([offset, rowStride, columnStride]: MatrixLayout): MatrixLayout => [
+  offset,
+  columnStride,
+  rowStride,
+]
+
+/**
+ * The shader `statistics` computes four floats for each segment of a vector: the sum of squares,
+ * the sum of magnitudes, the largest magnitude, and 1 if a value is not finite.
+ */
+const STATISTICS_FLOATS = 4
 
 /** One of the products that the shader `products` computes: out = factor (a p q + b q). */
 interface MatrixProduct {
@@ -83,7 +97,8 @@ export class BufferMath implements GpuMath {
     const matrixLayouts = matrices.map((matrix) => {
       const { offset, rows, columns } = matrix
       const [n, m] = [Math.min(rows, columns), Math.max(rows, columns)]
-      const x: MatrixLayout = rows <= columns ? [offset, columns, 1] : [offset, 1, columns]
+      const rowMajor: MatrixLayout = [offset, columns, 1]
+      const x = rows <= columns ? rowMajor : transposeLayout(rowMajor)
       const gramLayout: MatrixLayout = [gramFloats, n, 1]
       gramFloats += n * n
       return { n, m, x, gramLayout, factor: getFactor(matrix) }
@@ -91,7 +106,7 @@ export class BufferMath implements GpuMath {
     const grams = matrixLayouts.map(
       ({ n, m, x, gramLayout }): MatrixProduct => ({
         sizes: [n, n, m],
-        layouts: [gramLayout, x, [x[0], x[2], x[1]]],
+        layouts: [gramLayout, x, transposeLayout(x)],
       }),
     )
     const polynomials = matrixLayouts.map(
@@ -116,10 +131,14 @@ export class BufferMath implements GpuMath {
     kernels.commands.clear(buffer)
     for (let i = 0; i < iterations; i++) {
       const x = iterates[i % 2]
-      this.multiply([gram, x, x], grams, 1, 0)
-      this.multiply([polynomial, gram, gram], polynomials, c, b)
-      if (i < iterations - 1) this.multiply([iterates[(i + 1) % 2], polynomial, x], updates, 1, a)
-      else this.multiply([buffer, polynomial, x], lastUpdates, 1, a)
+      this.multiply([gram, x, x], grams, { productFactor: 1, qFactor: 0 })
+      this.multiply([polynomial, gram, gram], polynomials, { productFactor: c, qFactor: b })
+      if (i < iterations - 1)
+        this.multiply([iterates[(i + 1) % 2], polynomial, x], updates, {
+          productFactor: 1,
+          qFactor: a,
+        })
+      else this.multiply([buffer, polynomial, x], lastUpdates, { productFactor: 1, qFactor: a })
     }
   }
 
@@ -133,6 +152,8 @@ export class BufferMath implements GpuMath {
     sampling: Sampling = { start: 0, stride: 1, count: this.size },
   ): Promise<Entries | null> {
     const { kernels, buffer, size } = this
+    // The state has the threshold's bits so far, the number of magnitudes above them, and a count
+    // for each value of the next digit.
     const selectionState = kernels.getScratch('threshold', 2 + DIGITS)
     kernels.commands.clear(selectionState)
     for (let shift = 32 - DIGIT_BITS; shift >= 0; shift -= DIGIT_BITS) {
@@ -148,15 +169,16 @@ export class BufferMath implements GpuMath {
       )
       kernels.run('chooseDigit', [selectionState], 1, { shift, rank })
     }
-    return this.reaching(selectionState, maxCount)
+    return this.findEntriesReaching(selectionState, maxCount)
   }
 
   /**
    * Resolves with the entries whose magnitude is at least the threshold in the first word of a
    * buffer, or with null if there are more than `maxCount`.
    */
-  async reaching(threshold: GPUBuffer, maxCount: number): Promise<Entries | null> {
+  async findEntriesReaching(threshold: GPUBuffer, maxCount: number): Promise<Entries | null> {
     const { kernels } = this
+    // The shader writes the number of entries, and then pairs of position and value in any order.
     const words = 1 + 2 * maxCount
     const out = kernels.getScratch('result', words)
     kernels.commands.clear(out)
@@ -165,12 +187,14 @@ export class BufferMath implements GpuMath {
     const [count] = entries
     if (count > maxCount) return null
     const asFloats = new Float32Array(entries.buffer)
-    const order = Uint32Array.from({ length: count }, (_, i) => i).sort(
-      (a, b) => entries[1 + 2 * a] - entries[1 + 2 * b],
+    const getPosition = (pair: number) => entries[1 + 2 * pair]
+    const getValue = (pair: number) => asFloats[2 + 2 * pair]
+    const sortedPairs = Uint32Array.from({ length: count }, (_, i) => i).sort(
+      (a, b) => getPosition(a) - getPosition(b),
     )
     return {
-      indices: order.map((i) => entries[1 + 2 * i]),
-      values: Float32Array.from(order, (i) => asFloats[2 + 2 * i]),
+      indices: sortedPairs.map(getPosition),
+      values: Float32Array.from(sortedPairs, getValue),
     }
   }
 
@@ -182,10 +206,10 @@ export class BufferMath implements GpuMath {
     kernels.run(kind, kind === 'byte' ? [out, buffer, totals] : [out, buffer], words, { size })
     const [codes, statistics] = await Promise.all([
       kernels.commands.read({ buffer: out }, bytes),
-      kernels.commands.read({ buffer: totals }, 16),
+      kernels.commands.read({ buffer: totals }, 4 * STATISTICS_FLOATS),
     ])
-    const [, magnitudes, largest, isNotFinite] = new Float32Array(statistics)
-    const finiteScale = kind === 'byte' ? largest : Math.fround(magnitudes / size)
+    const [_squareSum, magnitudeSum, maxMagnitude, isNotFinite] = new Float32Array(statistics)
+    const finiteScale = kind === 'byte' ? maxMagnitude : Math.fround(magnitudeSum / size)
     const scale = isNotFinite ? Number.NaN : finiteScale
     return kind === 'byte'
       ? { kind, size, scale, codes: new Int8Array(codes) }
@@ -202,13 +226,18 @@ export class BufferMath implements GpuMath {
   }
 
   /**
-   * Returns a buffer with the `statistics` of each segment. @param segments offset and size of each
+   * Returns a buffer with the statistics of each segment. They are a tree reduction: FOLD_WIDTH^2
+   * partial results for each segment, which two passes combine into one.
+   * @param segments the offset and the size of each segment, in one flat list
    */
   private computeStatistics(segments = [0, this.size]): GPUBuffer {
     const { kernels } = this
     const count = segments.length / 2
-    const parts = kernels.getScratch('statistics', 4 * count * FOLD_WIDTH * FOLD_WIDTH)
-    const folded = kernels.getScratch('folded statistics', 4 * count * FOLD_WIDTH)
+    const parts = kernels.getScratch(
+      'statistics',
+      STATISTICS_FLOATS * count * FOLD_WIDTH * FOLD_WIDTH,
+    )
+    const folded = kernels.getScratch('folded statistics', STATISTICS_FLOATS * count * FOLD_WIDTH)
     kernels.run(
       'statistics',
       [parts, this.buffer, kernels.commands.uploads],
@@ -220,29 +249,32 @@ export class BufferMath implements GpuMath {
     return parts
   }
 
+  /**
+   * Computes out = factor (productFactor p q + qFactor q) for all these matrices. The shader gets a
+   * table with a row for each product: its first thread, its sizes and its layouts.
+   */
   private multiply(
     buffers: [out: GPUBuffer, p: GPUBuffer, q: GPUBuffer],
     products: readonly MatrixProduct[],
-    a: number,
-    b: number,
+    { productFactor, qFactor }: { productFactor: number; qFactor: number },
   ): void {
     const { commands } = this.kernels
     let threads = 0
     const words = products.flatMap(({ sizes, layouts }) => {
       const row = [threads, ...sizes, ...layouts.flat()]
-      threads += Math.ceil(sizes[0] / TILE) * Math.ceil(sizes[1] / TILE)
+      const [n, m] = sizes
+      threads += Math.ceil(n / TILE) * Math.ceil(m / TILE)
       return row
     })
     const shaderArguments = {
-      a,
-      b,
+      a: productFactor,
+      b: qFactor,
       words,
       values: products.map(({ factor = 1 }) => factor),
       count: products.length,
     }
-    const threadsPerDispatch = Math.ceil(
-      MAX_MULTIPLY_ADDS / TILE / TILE / Math.max(...products.map(({ sizes }) => sizes[2])),
-    )
+    const maxDepth = Math.max(...products.map(({ sizes: [_n, _m, depth] }) => depth))
+    const threadsPerDispatch = Math.ceil(MAX_MULTIPLY_ADDS / TILE / TILE / maxDepth)
     for (let first = 0; first < threads; first += threadsPerDispatch) {
       const threadCount = Math.min(threadsPerDispatch, threads - first)
       this.kernels.run('products', [...buffers, commands.uploads], threadCount, {

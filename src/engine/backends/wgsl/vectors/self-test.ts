@@ -33,6 +33,10 @@ const toSparseMessage = (values: Float32Array): Message => ({
 const quantizeAndDecode = async (id: 'byte' | 'sign', v: Vector) =>
   decodeMessage(await createCompressor({ id }, { size: SIZE, seed: 0, worker: 0 }).compress(v, 0))
 
+/**
+ * Each check runs once on GPU vectors and once on plain ones. Its factors, offsets and counts are
+ * arbitrary.
+ */
 const checks: Record<string, Check> = {
   scale: (v) => v.scale(0.7).scalePart(-2, 5, 1_001).read(),
   add: (v, w) => v.add(0.7, w).read(),

@@ -52,14 +52,14 @@ export class GpuVector implements Vector {
   }
 
   addMessage(a: number, m: Message): this {
-    const words = this.listPositions(m)
+    const positions = this.listPositions(m)
     if (isCoded(m)) return this.addCodes(a, m)
     if (m.kind === 'dense' && m.terms)
       return m.terms.reduce((v, { weight, message }) => v.addCodes(a * weight, message), this)
     const values = 'values' in m ? m.values : decodeMessage(m)
-    return this.runWithUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, {
+    return this.runWithUploads(positions ? 'scatterUploaded' : 'addUploaded', values.length, {
       a,
-      words,
+      words: positions,
       values,
     })
   }
@@ -69,6 +69,10 @@ export class GpuVector implements Vector {
     const groups = Math.ceil(size / CODE_GROUP_SIZE)
     const bytes = 4 * groups + Math.ceil((size * bits) / 8)
     const out = kernels.getScratch('result', Math.ceil(bytes / 4))
+    /**
+     * All shaders share the same argument names: here `count` is the bits per value, `start` the
+     * word at which the codes begin, and `b` the largest code.
+     */
     kernels.run('quantize', [out, this.buffer], groups, {
       size,
       count: bits,
@@ -77,8 +81,8 @@ export class GpuVector implements Vector {
     })
     const packed = await kernels.commands.read({ buffer: out }, bytes)
     if (bits > 1) return new Uint8Array(packed)
-    // With 1 bit, a group's header has only half a word on the wire. So the headers are packed, up
-    // against the codes.
+    // The shader gives each header a whole word, but with 1 bit per value, the wire format has only
+    // half a word for it. So the headers are moved together, to end where the codes begin.
     const headerHalves = new Uint16Array(packed, 0, 2 * groups)
     for (let group = groups - 1; group >= 0; group--)
       headerHalves[groups + group] = headerHalves[2 * group]
@@ -86,8 +90,10 @@ export class GpuVector implements Vector {
   }
 
   zeroAt(m: Message): this {
-    const words = this.listPositions(m)
-    return words ? this.runWithUploads('zeroUploaded', words.length, { words }) : this.zero()
+    const positions = this.listPositions(m)
+    return positions
+      ? this.runWithUploads('zeroUploaded', positions.length, { words: positions })
+      : this.zero()
   }
 
   set(w: Vector): this {
@@ -131,7 +137,7 @@ export class GpuVector implements Vector {
   findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null> {
     const buffer = this.kernels.getScratch('threshold', 1)
     this.kernels.commands.write(Float32Array.of(Math.max(0, threshold)), { buffer })
-    return this.gpu.reaching(buffer, maxCount)
+    return this.gpu.findEntriesReaching(buffer, maxCount)
   }
 
   read(): Promise<Float32Array> {
@@ -151,6 +157,7 @@ export class GpuVector implements Vector {
   private addCodes(a: number, { size, bits, codes }: CodedMessage): this {
     const buffer = this.kernels.getScratch('codes', Math.ceil(codes.length / 4))
     this.kernels.commands.write(codes, { buffer })
+    // Here `start` is the bit at which the codes begin, behind the headers.
     this.kernels.run('addCodes', [this.buffer, buffer], size, {
       a,
       b: largestCode(bits),
@@ -173,14 +180,14 @@ export class GpuVector implements Vector {
   private runWithUploads(
     shader: VectorShader,
     count: number,
-    { a, words, values }: { a?: number; words?: Uint32Array; values?: Float32Array },
+    { a, words: positions, values }: { a?: number; words?: Uint32Array; values?: Float32Array },
   ): this {
     for (let start = 0; start < count; start += MAX_UPLOADED_ENTRIES) {
       const end = Math.min(count, start + MAX_UPLOADED_ENTRIES)
       const part = {
         a,
         start,
-        words: words?.subarray(start, end),
+        words: positions?.subarray(start, end),
         values: values?.subarray(start, end),
       }
       this.kernels.run(shader, [this.buffer, this.kernels.commands.uploads], end - start, part)

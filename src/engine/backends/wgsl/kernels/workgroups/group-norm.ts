@@ -104,15 +104,15 @@ let bias = ${loadParameter('bias')};`,
 
 /**
  * Each workgroup reads one group of an image once, keeps it in registers, and writes it normalized.
- * @param pair given if the workgroup should also compute x by a convolution. It writes x only if
+ * @param fusedConv given if the workgroup should also compute x by a convolution. It writes x only if
  * `keepsX`, which an evaluation does not need.
  */
 export function groupNorm(
   operation: OperationOf<'group-norm'>,
   tiles: Tiles,
-  pair?: { conv: OperationOf<'conv'>; keepsX: boolean; slices: GradientSlices },
+  fusedConv?: { conv: OperationOf<'conv'>; keepsX: boolean; slices: GradientSlices },
 ): Kernel[] | null {
-  const conv = pair?.conv ?? null
+  const conv = fusedConv?.conv ?? null
   const { shape, groups, epsilon, relu, x, residual, y, statistics } = operation
   const layout = chooseLaneLayout(
     shape,
@@ -129,7 +129,8 @@ export function groupNorm(
   // The gradient needs to know which values have passed the ReLU. A mask with one bit for each
   // value is an eighth as large as y.
   const reluMaskOffset =
-    pair?.keepsX && relu && residual ? pair.slices.reserveReluMask(y, threads * 4) : null
+    fusedConv?.keepsX && relu && residual ? fusedConv.slices.reserveReluMask(y, threads * 4) : null
+  // In the shaders, `g.note` is where that mask begins in the buffer `slices`.
   const loadValues = source
     ? source.body
     : `${repeatLines(held, (k) => `var x${k} = ${type}();`)}\n${forEachHeld((k) => `x${k} = load_x(${heldIndex(k)});`)}`
@@ -138,7 +139,7 @@ export function groupNorm(
       name: conv ? 'conv, group norm' : 'group norm',
       buffers: {
         ...(source ? source.buffers : { x: { memory: x, type } }),
-        ...(pair?.keepsX && { x: { memory: x, type, writes: true } }),
+        ...(fusedConv?.keepsX && { x: { memory: x, type, writes: true } }),
         parameters: { memory: 'parameters', type: 'f32' },
         ...(residual && { residual: { memory: residual, type } }),
         y: { memory: y, type, writes: true },
@@ -157,7 +158,7 @@ export function groupNorm(
       ...(source && { loops: source.loops, flops: source.flops }),
       body: `${prologue}
 ${loadValues}
-${pair?.keepsX ? forEachHeld((k) => `store_x(${heldIndex(k)}, x${k});`) : ''}
+${fusedConv?.keepsX ? forEachHeld((k) => `store_x(${heldIndex(k)}, x${k});`) : ''}
 var all = ${type}();
 ${forEachHeld((k) => `all += x${k};`)}
 ${sumOverWorkgroup('sum', sumComponents('all'))}
@@ -218,8 +219,8 @@ export function groupNormGradient(
     // Without a residual, the input of the ReLU follows from x, which is already loaded.
     return `${residual ? `load_y(${heldIndex(k)})` : `x${k} * inverse * scale + bias`} > ${type}()`
   }
-  // Without fusion, registers are scarce: the lanes keep only the gradient, and load x again.
-  // `g.zero` hides from compilers that it is the same.
+  // The variant without fusion is for devices with few registers: the lanes keep only the gradient,
+  // and load x again. Adding `g.zero` to the index keeps compilers from reusing the first load.
   const reloadsX = !tiles.fusesNormalization
   const incomingGradient = (k: number) =>
     source ? `d${k}${addend ? ` + load_addend(${heldIndex(k)})` : ''}` : `load_dy(${heldIndex(k)})`
