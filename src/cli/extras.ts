@@ -74,8 +74,8 @@ export interface UserDataFiles {
 /** A model that was imported from a file, such as ONNX, and from which a run begins. */
 export interface ImportedModelFile {
   settings: SettingValues
-  /** The settings that record from which file the run begins, for the resolver's option `found`. */
-  found: SettingValues
+  /** The settings that record from which file the run begins, for the resolver's option `detectedValues`. */
+  detectedValues: SettingValues
   /** Returns the model, with its weights, from which a run with this configuration begins. */
   buildInitialModel(config: RunConfig): TrainedModel
   /** Returns notes for the user on training this model with this configuration. */

@@ -2,13 +2,6 @@
 
 // Training algorithms: their definitions, their pseudocode, and what they see of a step.
 
-export {
-  buildEquations,
-  formatBox,
-  formatBoxAsRule,
-  toOwnRuleMacroName,
-  typesetName,
-} from './algorithms/box.ts'
 export { createRuleAlgorithm } from './algorithms/from-rule/algorithm.ts'
 export {
   type AlgorithmConfig,
@@ -18,6 +11,13 @@ export {
   getEffectiveOptimizer,
   stepsPerRound,
 } from './algorithms/index.ts'
+export {
+  buildEquations,
+  formatBoxAsRule,
+  formatPseudocode,
+  toOwnRuleMacroName,
+  typesetName,
+} from './algorithms/pseudocode.ts'
 export { choosePull } from './algorithms/pull.ts'
 export type {
   Algorithm,
@@ -344,8 +344,8 @@ export {
   countRoundsPerEpoch,
   getMaxWorkersForClients,
   getProgressUnit,
-  hasClients,
   type StepOrRound,
+  usesClientSampling,
 } from './settings/fields/clients.ts'
 export { MAX_WORKERS } from './settings/fields/communication.ts'
 export { isPersonalized, loraSettings } from './settings/fields/fine-tuning.ts'

@@ -12,8 +12,8 @@ import {
   getModality,
   getProgressUnit,
   getTask,
-  hasClients,
   type RunConfig,
+  usesClientSampling,
 } from '../../engine/index.ts'
 import { formatFieldAdvice } from '../../library/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolateBidi } from '../base/format.ts'
@@ -147,7 +147,7 @@ export function summarizeNextRun({
   const { config } = checkRunDraft(draft, countTabWorkers({ room, simulated }))
   if (!config || (!simulated && isLockedByOtherTab(room))) return null
   const { workers, model, dataset, steps, clients, clientsPerRound } = config
-  const participants = hasClients(config)
+  const participants = usesClientSampling(config)
     ? `${formatCount(clientsPerRound)} of ${formatCount(clients)} clients`
     : `${workers} ${simulated ? 'simulated ' : ''}${workers === 1 ? 'worker' : 'workers'}`
   return `Start: ${participants}, ${getShortOptionLabel(model)}${getModality(config).needsBackbone ? ' with a good start' : ''} on ${getShortOptionLabel(dataset)}, ${formatStepCount(config, steps)}`
@@ -179,7 +179,7 @@ function describeProgress(
   )
   if (rejectedSenders.length > 0)
     return `${summarizeNames(rejectedSenders)} ${rejectedSenders.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
-  if (hasClients(config))
+  if (usesClientSampling(config))
     return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${getDataNouns(config.dataset).data}. Then their updates are aggregated into the global model.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
@@ -234,7 +234,7 @@ function describeDistance({ consensusDistance }: RunResult, config: RunConfig): 
  * charts gives them.
  */
 function suggestNextAction({ simulation, workers, config }: ShownRun, tabCount: number): string {
-  if (workers.length > 1 || hasClients(config))
+  if (workers.length > 1 || usesClientSampling(config))
     return 'The run has finished. Change one setting and start again to compare.'
   if (!simulation && tabCount > 1)
     return `The run has finished. Start again, and all ${tabCount} tabs will train together.`

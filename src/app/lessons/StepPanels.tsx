@@ -4,7 +4,7 @@
  */
 
 import { type ComponentType, type ReactNode, useEffect } from 'react'
-import { getTask, hasClients } from '../../engine/index.ts'
+import { getTask, usesClientSampling } from '../../engine/index.ts'
 import { resolveDraftConfig } from '../../library/index.ts'
 import { Card } from '../base/widgets/Card.tsx'
 import { ChartBar, getChartedSettings } from '../dashboard/charts/Charts.tsx'
@@ -50,7 +50,7 @@ export default function StepPanels({
   const workerLines = useWorkerLines()
   const task = useLab((state) => getTask(getChartedSettings(state)))
   const isCrossDevice = useLab(({ run, draft }) =>
-    hasClients(run?.config ?? resolveDraftConfig(draft)),
+    usesClientSampling(run?.config ?? resolveDraftConfig(draft)),
   )
   const hasDiagram = useLab(({ lesson }) => lesson && getLessonStep(lesson).diagram)
   const isFollowingHost = useLab(isFollowingHostLesson)

@@ -3,7 +3,7 @@
  */
 
 import { type ReactNode, useEffect, useId, useRef } from 'react'
-import { findAlgorithm, formatBox } from '../../engine/index.ts'
+import { findAlgorithm, formatPseudocode } from '../../engine/index.ts'
 import { type PaperId, papers } from '../base/papers.ts'
 import { siteLinks } from '../base/site.ts'
 import { useLab } from '../lab/store.ts'
@@ -87,7 +87,7 @@ function Pseudocode({ algorithm }: { algorithm: string }) {
   return (
     <div>
       <h3>{definition.title}</h3>
-      <pre>{formatBox(definition, definition.hyperparameters.parse({}))}</pre>
+      <pre>{formatPseudocode(definition, definition.hyperparameters.parse({}))}</pre>
       <p className="dim">src/engine/algorithms/{algorithm}.ts</p>
     </div>
   )

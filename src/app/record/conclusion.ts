@@ -4,7 +4,7 @@
  * sentence may add an observation, such as a class that a worker never saw.
  *
  * A "local model" belongs to one worker, and the "averaged model" is the mean of all of them. In a
- * cross-device run (`hasClients`), the workers only simulate clients that train one global model.
+ * cross-device run (`usesClientSampling`), the workers only simulate clients that train one global model.
  */
 
 import { listClassNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
@@ -18,7 +18,6 @@ import {
   getMaxSplitExamples,
   getPrivacyUnit,
   getTask,
-  hasClients,
   isAttacker,
   isPersonalized,
   isRegressionLayout,
@@ -26,6 +25,7 @@ import {
   type RunConfig,
   stepsPerRound,
   type TableLayout,
+  usesClientSampling,
 } from '../../engine/index.ts'
 import { listClassNames } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber, isolateBidi } from '../base/format.ts'
@@ -148,7 +148,7 @@ export const computeAccuracyNoise = (
  * Returns whether the workers train one model together, so that the averaged model represents it.
  */
 const hasCommonModel = (config: RunConfig) =>
-  hasClients(config) ||
+  usesClientSampling(config) ||
   (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
 
 const countClientBytes = (metrics: MetricsStore) => computeRunFigures(metrics).serverBytes ?? 0
@@ -165,7 +165,7 @@ function describeAccuracy(
   const bestAccuracy = Math.max(mean, averaged ?? 0)
   if (bestAccuracy < chanceAccuracy + computeAccuracyNoise(chanceAccuracy, countTestImages(config)))
     return `Hardly anything has been learned yet: test accuracy is ${formatWholePercent(bestAccuracy)}, and guessing gives ${formatWholePercent(chanceAccuracy)}.`
-  if (hasClients(config))
+  if (usesClientSampling(config))
     return `The global model reaches ${formatWholePercent(bestAccuracy)} test accuracy, ${describeClientUpload(metrics)}.`
   if (metrics.workers.size === 1)
     return `One worker, which trained alone, reaches ${formatWholePercent(mean)} test accuracy.`
@@ -289,7 +289,7 @@ function compareAccuracy(
   if (difference <= noiseMargin || percentagePoints === 0)
     return `${describeChange(change)}, accuracy is about the same${bytesClause}: ${formatWholePercent(currentAccuracy)} and ${formatWholePercent(earlierAccuracy)}. Chance alone can make that difference.`
   let subjectAndVerb = 'the local models on average reach'
-  if (hasClients(config)) subjectAndVerb = 'the global model reaches'
+  if (usesClientSampling(config)) subjectAndVerb = 'the global model reaches'
   else if (usesAveragedModels) subjectAndVerb = 'the averaged model reaches'
   const caveat =
     percentagePoints < MIN_CLEAR_DIFFERENCE_POINTS && seedDifferences.length === 0
@@ -307,7 +307,7 @@ function describeTextLoss(
   { config, workers, metrics }: EndedRun,
   { loss, sentBytes }: RunResult,
 ): string {
-  if (hasClients(config))
+  if (usesClientSampling(config))
     return `The global model has a test loss of ${formatLossInBits(loss.mean)} bits per character, ${describeClientUpload(metrics)}.`
   if (workers.length === 1)
     return `One worker, which trained alone, has a test loss of ${formatLossInBits(loss.mean)} bits per character.`
@@ -373,7 +373,7 @@ function describeBytesRatio(
 ): string {
   // With clients, what counts is what they would send to a server, not what the workers send each
   // other.
-  const ratio = hasClients(config)
+  const ratio = usesClientSampling(config)
     ? countClientBytes(metrics) / (otherFigures.serverBytes ?? 0)
     : sentBytes / otherFigures.sentBytes
   const isAboutEqual = ratio > 0.75 && ratio < 1.33
@@ -398,7 +398,8 @@ function formatFraction(ratio: number): string {
 /** Returns the most important observation that explains the result, or null if there is none. */
 function findObservation(run: EndedRun, evaluation: RunResult, isCompared: boolean): string | null {
   const { config, workers, metrics } = run
-  if (hasClients(config)) return describePrivacyLoss(run) ?? describeClientAccuracy(evaluation)
+  if (usesClientSampling(config))
+    return describePrivacyLoss(run) ?? describeClientAccuracy(evaluation)
   if (workers.length === 1) return null
   const refusedNames = workers.flatMap(({ name }, rank) =>
     metrics.findLastRefusal(rank) ? [name] : [],

@@ -1,4 +1,4 @@
-import { formatNameList, getTask, hasClients, sum } from '../../engine/index.ts'
+import { formatNameList, getTask, sum, usesClientSampling } from '../../engine/index.ts'
 import { listClassNames } from '../base/datasets.ts'
 import { isolateBidi } from '../base/format.ts'
 import type { ShownRun } from '../base/state.ts'
@@ -18,7 +18,7 @@ export function listDepartures(
   const departedWorkers = metrics
     .listWorkers()
     .filter(({ rank, step }) => workers[rank]?.lost && step > 0 && step < config.steps)
-  const hasClassShards = getTask(config) === 'classification' && !hasClients(config)
+  const hasClassShards = getTask(config) === 'classification' && !usesClientSampling(config)
   // The number of examples, as `[rank][label]`.
   const shardCounts = hasClassShards && shards ? shards : []
   const classNames = shardCounts.length > 0 ? listClassNames(config, shardCounts[0].length) : []

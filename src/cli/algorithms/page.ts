@@ -8,7 +8,7 @@ import {
   algorithms,
   type Backend,
   describeRange,
-  formatBox,
+  formatPseudocode,
 } from '../../engine/index.ts'
 import { type FieldSpec, formatMarkdownTable, listSchemaFields } from '../../library/index.ts'
 import { evaluateBytesFormula, measureBytesPerStep, referenceSetup } from './bytes.ts'
@@ -265,10 +265,13 @@ function listVariantValues(field: FieldSpec): (string | boolean)[] {
 /** Returns the algorithm's update rule, and the lines that differ with other hyperparameters. */
 function renderUpdateRule(definition: AlgorithmDefinition): string {
   const defaults = definition.hyperparameters.parse({})
-  const lines = formatBox(definition, defaults)
+  const lines = formatPseudocode(definition, defaults)
   const variantLines = listSchemaFields(definition.hyperparameters).flatMap((field) => {
     return listVariantValues(field).flatMap((option) => {
-      const changedLines = formatBox(definition, { ...defaults, [field.path]: option }).split('\n')
+      const changedLines = formatPseudocode(definition, {
+        ...defaults,
+        [field.path]: option,
+      }).split('\n')
       const differingLines = changedLines.filter((line) => !lines.split('\n').includes(line))
       return differingLines.length > 0
         ? ['', `with ${field.path} = ${option}:`, ...differingLines.map((line) => `  ${line}`)]

@@ -11,8 +11,8 @@ import {
   BackendSelector,
   ConfigError,
   getMaxWorkersForClients,
-  hasClients,
   isOnGpu,
+  usesClientSampling,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
@@ -72,7 +72,11 @@ export function createSimulateCommand(extras: Extras): Command {
     // With client sampling, each thread gets one worker to simulate clients, unless a flag or a
     // file sets the number of workers. The origin `schema` means that the setting still has its
     // default.
-    if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
+    if (
+      usesClientSampling(run.config) &&
+      run.origins.workers === 'schema' &&
+      flags.config === undefined
+    ) {
       run.config.workers = Math.min(
         getMaxWorkersForClients(run.config),
         flags.threads ?? availableParallelism(),

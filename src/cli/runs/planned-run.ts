@@ -99,7 +99,7 @@ export async function planRun(
   const importedModel = await findInExtras(extras, (extra) => extra.findModel?.(flags))
   const parentSettings = parentModel
     ? { parent: formatParentSetting(parentModel, path.basename(String(flags.from))) }
-    : importedModel?.found
+    : importedModel?.detectedValues
   const completedFlags = parentModel
     ? addModelFlags(parentModel, flags)
     : { ...flags, ...importedModel?.settings }

@@ -10,10 +10,10 @@ import type { Browser, BrowserContext, Page } from 'playwright'
 import type { RunSummary, SavedWorkers } from '../../cluster/index.ts'
 import {
   type Examples,
-  hasClients,
   logIgnored,
   type RunConfig,
   toStoredConfig,
+  usesClientSampling,
 } from '../../engine/index.ts'
 import { type RoomController, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/server.ts'
@@ -252,7 +252,7 @@ export class TabCluster {
         if (run.phase === 'failed' && run.events.length === 0)
           throw new TabsError(run.message || 'the run failed')
         // Each page only knows the clients that its own worker simulates.
-        if (onInsight && hasClients(config)) {
+        if (onInsight && usesClientSampling(config)) {
           const states = await Promise.all(
             this.pages.map((tab) => readPageState(tab).catch(() => null)),
           )

@@ -15,7 +15,6 @@ import {
   getDataTraits,
   getModality,
   getRunPartition,
-  hasClients,
   LabError,
   loadEvaluationSet,
   loadShard,
@@ -26,6 +25,7 @@ import {
   SHARD_PREVIEW_IMAGES,
   sampleUniformly,
   shapes10,
+  usesClientSampling,
   type WorkerData,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
@@ -43,7 +43,7 @@ export function createDatasetLoader({ openDataset, loadBackbone }: DataAccess = 
     if (!datasetPromise)
       throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
     datasetsByName.set(config.dataset, datasetPromise)
-    const load = hasClients(config) ? loadClientData : loadShardData
+    const load = usesClientSampling(config) ? loadClientData : loadShardData
     const data = await load(config, worker, await datasetPromise, (fraction) =>
       onProgress?.('data', fraction),
     )

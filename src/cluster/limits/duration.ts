@@ -11,13 +11,13 @@ import {
   findPartnerKind,
   getMaxSplitExamples,
   getQuickEvaluationSizes,
-  hasClients,
   parseChoices,
   parseTableLayout,
   type RunConfig,
   type RunSpeed,
   stepsPerRound,
   tryResolveConfig,
+  usesClientSampling,
 } from '../../engine/index.ts'
 import { countSharedParameters, predictStepSeconds } from './dry-run.ts'
 
@@ -48,7 +48,7 @@ const DRY_RUN_LIMITS = { stepsPerRound: 200, workers: 32 }
  */
 export function countTrainedExamples(config: RunConfig): number {
   const { steps, fineTuneSteps, workers, batchSize } = config
-  if (hasClients(config))
+  if (usesClientSampling(config))
     return (steps / countRoundsPerEpoch(config)) * countAssignedExamples(config)
   const batchCount = steps * countActiveWorkers(config, workers) + fineTuneSteps * workers
   return batchCount * batchSize

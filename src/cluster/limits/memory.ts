@@ -10,13 +10,13 @@ import {
   createWorkerCompressors,
   findAlgorithm,
   getAlgorithmWithCompression,
-  hasClients,
   isTimeVarying,
   LabError,
   loadPlanBytes,
   Memory,
   type RunConfig,
   resolveInputFormat,
+  usesClientSampling,
   usesCompressor,
 } from '../../engine/index.ts'
 import { listGatherSteps } from '../../p2p/index.ts'
@@ -63,7 +63,7 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
     countPlanBytes(model, batchSize)
   const inFlightBytes = usesGlobalAverage(config) ? estimateInFlightBytes(config, vectorBytes) : 0
   const bytesPerWorker = WORKER_BYTES + VECTORS_PER_MEAN * evaluatedVectors * vectorBytes
-  const clientBytes = hasClients(config) ? estimateClientBytes(config, vectorBytes) : null
+  const clientBytes = usesClientSampling(config) ? estimateClientBytes(config, vectorBytes) : null
   // With simulated clients, every thread has all training images. Otherwise the threads divide
   // them.
   const dataBytes = ((clientBytes ? threads : 1) * trainImages + threads * testImages) * imageBytes
@@ -125,7 +125,7 @@ export async function checkMemory(
   )
   const { keptByClients } = findAlgorithm(config.algorithm) ?? {}
   const algorithmAdvice =
-    hasClients(config) && keptByClients
+    usesClientSampling(config) && keptByClients
       ? 'an algorithm whose clients keep nothing, such as fedavg, '
       : ''
   const sizeAdvice = `${algorithmAdvice}fewer workers than ${config.workers}, or a smaller model than ${config.model}`

@@ -48,7 +48,8 @@ export async function runRuleInFloat64(
   const found = compileRule(
     formatBoxAsRule(definition, definition.hyperparameters.parse(hyperparameters), pull),
   )
-  if ('problems' in found) return expect.fail(`the box of ${id}: ${JSON.stringify(found.problems)}`)
+  if ('problems' in found)
+    return expect.fail(`the pseudocode of ${id}: ${JSON.stringify(found.problems)}`)
   return tryRule(found.rule, { ...trial, compress: (values) => keepTopK(values, kept) })
 }
 

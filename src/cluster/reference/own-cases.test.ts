@@ -15,18 +15,18 @@ import {
 import { verifyTrajectory } from '../../extras/measure/verify/trajectory.ts'
 import { nonDefaultHyperparameters, runRuleInFloat64 } from './float64.fixture.ts'
 
-// Compares every method with its box, which runs in float64, and with the stored cases of
+// Compares every method with its pseudocode, which runs in float64, and with the stored cases of
 // `lab verify`.
 
 const folder = path.join(import.meta.dirname, 'cases')
 const graphs = topologyNames.filter(isTimeVarying) as Graph[]
-/** What the notation of boxes can express. Somebody's own rule has no second implementation. */
+/** What the notation of pseudocode can express. Somebody's own rule has no second implementation. */
 const boxed = (algorithms as readonly AlgorithmDefinition[]).filter(
   ({ id, equations }) => !equations && id !== 'own-rule',
 )
-/** Their boxes are for fixed graphs. On others, a worker keeps a copy of each neighbor's model. */
+/** Their pseudocode is for fixed graphs. On others, a worker keeps a copy of each neighbor's model. */
 const keepsCopies = ['choco-sgd']
-/** These send earlier or more than their boxes, for reasons that their files give. */
+/** These send earlier or more than their pseudocode, for reasons that their files give. */
 const countsDiffer = ['oldsgd', 'gmc-server-momentum']
 type Graph = keyof typeof WORKERS
 
@@ -126,7 +126,7 @@ describe('the repository’s own reference cases', () => {
     expect(backend.allocations()).toBe(before)
   })
 
-  // Adam, workers of different speed, and what boxes cannot say.
+  // Adam, workers of different speed, and what pseudocode cannot say.
   it.each(readdirSync(folder))('%s holds', async (file) => {
     expect(
       await verifyTrajectory(JSON.parse(readFileSync(path.join(folder, file), 'utf8')), backend),

@@ -9,7 +9,6 @@ import {
   type DatasetCopy,
   type FinishedEvent,
   findPartnerKind,
-  hasClients,
   isAttacker,
   type MetricEvent,
   type PayloadByKind,
@@ -21,6 +20,7 @@ import {
   type StoredConfig,
   sum,
   toStoredConfig,
+  usesClientSampling,
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
@@ -278,7 +278,7 @@ export function summarizeRun(
     ...(result?.tested && { tested: result.tested }),
     consensusDistance: result?.consensusDistance ?? null,
     ...(disagreement && { disagreement }),
-    ...(hasClients(config) && {
+    ...(usesClientSampling(config) && {
       clientAccuracy: result?.clientAccuracy ?? null,
       clientBytes: countServerBytes(finished),
     }),
@@ -287,7 +287,7 @@ export function summarizeRun(
     // Gossip has no server, so it gets no relative cost. It counts server traffic only for the
     // global average after workers have come or gone.
     ...computeRelativeCosts(
-      hasClients(config) || isGossipWithRosterChanges ? [] : finished,
+      usesClientSampling(config) || isGossipWithRosterChanges ? [] : finished,
       workerCount,
     ),
     epsilon: budget?.epsilon ?? null,

@@ -13,7 +13,6 @@ import {
   findAlgorithm,
   getAlgorithmWithCompression,
   getTask,
-  hasClients,
   hasPublicNoise,
   hasSecureAggregation,
   LabError,
@@ -22,6 +21,7 @@ import {
   secretStream,
   Trainer,
   type TrainerOptions,
+  usesClientSampling,
   WorkerBatches,
 } from '../../engine/index.ts'
 import { assertTopologyExists } from './partners.ts'
@@ -92,7 +92,7 @@ async function prepareWorker(
   )
 
   // 3. The training loop.
-  const hasClassCounts = !hasClients(config) && getTask(config) !== 'regression'
+  const hasClassCounts = !usesClientSampling(config) && getTask(config) !== 'regression'
   const trainer = new Trainer({
     ...options,
     savedState,
@@ -150,7 +150,7 @@ function chooseAlgorithm(config: RunConfig): AlgorithmDefinition {
   if (!algorithm)
     throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
   // With simulated clients, the trainer compresses each client's update itself.
-  return hasClients(config) ? algorithm : getAlgorithmWithCompression(config)
+  return usesClientSampling(config) ? algorithm : getAlgorithmWithCompression(config)
 }
 
 /**

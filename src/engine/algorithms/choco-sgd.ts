@@ -23,7 +23,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed change of the model since it was last sent, to every neighbor after every step.',
   bytesPerStep: '8k deg',
-  box: () => `
+  pseudocode: () => `
       x = x - eta g
       c = compress(x - h)
       h = h + c

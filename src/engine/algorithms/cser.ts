@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
 import { exchange, line, meanOverWorkers } from '../rules/notation.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -25,7 +25,7 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed momentum step after every step, and the compressed residual every H steps.',
   bytesPerStep: '8k (N-1) (1 + 1/H)',
-  box: ({ nesterov }) => `
+  pseudocode: ({ nesterov }) => `
       m = beta m + g,  p = eta ${formatStepDirection('m', nesterov)}
       r = p - C2(p)
       x = x - average(C2(p)) - r,  e = e - r

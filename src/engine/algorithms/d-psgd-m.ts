@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
 import { takeMomentumStep } from '../optimizers/sgd.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
@@ -20,7 +20,7 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2102.04761',
   whatIsSent: 'The model to every neighbor after every step; the momentum stays.',
   bytesPerStep: '4D deg',
-  box: ({ nesterov }) => `
+  pseudocode: ({ nesterov }) => `
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}
       x = mix(x)`,

@@ -17,7 +17,7 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1705.09056',
   whatIsSent: 'The model to every neighbor after every step.',
   bytesPerStep: '4D deg',
-  box: () => `
+  pseudocode: () => `
       x = x - eta g
       x = mix(x)`,
   partners: 'neighbors',

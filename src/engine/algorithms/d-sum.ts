@@ -30,7 +30,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent: 'The model to every neighbor every K steps; with “mix momentum” also the momentum.',
   bytesPerStep: '4D deg / K',
   // The pseudocode that the dashboard shows. A test runs it against `create`.
-  box: ({ mixMomentum }) => `
+  pseudocode: ({ mixMomentum }) => `
       m = beta m + g
       x = x - eta (s g + (1 - s (1 - beta)) m)
       every K steps:  x = mix(x)${mixMomentum ? ', m = mix(m)' : ''}`,

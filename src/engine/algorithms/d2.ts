@@ -22,7 +22,7 @@ export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1803.07068',
   whatIsSent: 'The model to every neighbor after every step.',
   bytesPerStep: '4D deg',
-  box: () => `
+  pseudocode: () => `
       d = g + (x_before - x) / eta_before - g_before
       x = mix(x - eta d)`,
   whenMembersChange:

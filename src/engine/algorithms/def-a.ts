@@ -19,7 +19,7 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed sum of residual and local momentum step, after every step; evaluated at the model minus the mean residual.',
   bytesPerStep: '8k (N-1)',
-  box: () => `
+  pseudocode: () => `
       g = grad(x - lambda e)
       m = beta m + g
       d = e + eta m

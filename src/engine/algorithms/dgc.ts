@@ -25,7 +25,7 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed sum of the local momenta since each entry was last sent, after every step.',
   bytesPerStep: '8k (N-1)',
-  box: ({ masking }) => `
+  pseudocode: ({ masking }) => `
       u = beta u + g
       v = v + u
       x = x - eta average(C(v))

@@ -36,7 +36,7 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the paper’s abstract and an implementation by others',
   whatIsSent: 'The model to every other worker every K steps.',
   bytesPerStep: '4D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       x = x - eta m
       every K steps:

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
 import { createLocalStep } from '../optimizers/index.ts'
 import { exchange, meanOverWorkers } from '../rules/notation.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
@@ -21,7 +21,7 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1905.12948',
   whatIsSent: 'The gradient to every other worker after every step.',
   bytesPerStep: '4D (N-1)',
-  box: ({ nesterov }) => `
+  pseudocode: ({ nesterov }) => `
       g = average(g)
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}`,

@@ -15,7 +15,7 @@ export const dpa1g: typeof dpa = {
   whatIsSent:
     'One vector to every neighbor after every step: four times the fast iterate, then the model.',
   bytesPerStep: '4D deg',
-  box: () => `
+  pseudocode: () => `
       g, y and u as in DPA           except in every fifth step
       x = (1 - a) x + a y
       x = mix(x)                     only in every fifth step`,

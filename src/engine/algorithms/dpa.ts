@@ -69,7 +69,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The fast iterate and then the model to every neighbor after every step.',
   bytesPerStep: '8D deg',
-  box: () => `
+  pseudocode: () => `
       g = grad(b y + (1 - b) x)      b falls from ${B_SCHEDULE.from} to ${B_SCHEDULE.to} in the first ${100 * B_SCHEDULE.share} % of the run
       y' = mix(y - eta (beta u + g))
       u = (1 - momentumRate) u + momentumRate (y - y') / eta, y = y'

@@ -1,14 +1,14 @@
 import { z } from 'zod'
 import { beta } from '../optimizers/hyperparameters.ts'
-import { createFromBox } from './box.ts'
 import { d2 } from './d2.ts'
+import { createFromPseudocode } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta })
 
 /**
  * Exact diffusion with momentum: D2 whose gradients are replaced by momenta. With beta = 0 it is
- * D2, and it needs the same mixing matrices. It has no code of its own: the pseudocode in `box` is
+ * D2, and it needs the same mixing matrices. It has no code of its own: the pseudocode in `pseudocode` is
  * interpreted.
  *
  * Exact diffusion with momentum (2025, arXiv 2501.19082). If the paper's momentum is a weighted
@@ -23,7 +23,7 @@ export const edm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the paper’s abstract and a summary by others',
   whatIsSent: 'The model to every neighbor after every step.',
   bytesPerStep: '4D deg',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       d = m - m_before + (x_before - x) / eta_before
       x = mix(x - eta d)`,
@@ -35,5 +35,5 @@ export const edm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,
-  create: (settings, parts) => createFromBox(edm, settings, parts),
+  create: (settings, parts) => createFromPseudocode(edm, settings, parts),
 }

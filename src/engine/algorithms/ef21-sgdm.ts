@@ -26,7 +26,7 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed change of the momentum since it was last sent; sparse up and sparse down, after every step.',
   bytesPerStep: '8k (N-1)',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       c = compress(m - h)
       h = h + c

@@ -39,8 +39,10 @@ const renameServerLr = (text: string) => text.replace('serverLr', 'firstServerLr
 export const fedadagrad: AlgorithmDefinition<typeof hyperparameters.shape> = {
   ...adaptiveAlgorithm,
   hyperparameters,
-  box: ({ firstServerLr, ...rest }) =>
-    renameServerLr(adaptiveAlgorithm.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
+  pseudocode: ({ firstServerLr, ...rest }) =>
+    renameServerLr(
+      adaptiveAlgorithm.pseudocode({ ...rest, serverLr: firstServerLr, squareBeta: 0 }),
+    ),
   equations({ firstServerLr, ...rest }) {
     const { point, step, round } = adaptiveAlgorithm.equations?.({
       ...rest,

@@ -49,7 +49,7 @@ export function defineAdaptiveAlgorithm(
   title: string,
   goodFor: string,
   meanSquare: MeanSquare,
-  meanSquareBox: string,
+  meanSquarePseudocode: string,
   meanSquareLine: Equation,
 ): AlgorithmDefinition<typeof hyperparameters.shape> {
   return {
@@ -60,12 +60,12 @@ export function defineAdaptiveAlgorithm(
     arxiv: '2003.00295',
     whatIsSent: 'The model to every other worker every K steps.',
     bytesPerStep: '4D (N-1) / K',
-    box: () => `
+    pseudocode: () => `
       x = x - eta g
       every K steps:
         d = average(x) - x_start
         u = outerBeta u + (1 - outerBeta) d
-        ${meanSquareBox}
+        ${meanSquarePseudocode}
         x = x_start + serverLr u / (sqrt(v) + tau)`,
     equations: () => ({
       point: 'x_i',

@@ -20,7 +20,7 @@ export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1602.05629',
   whatIsSent: 'The model to every other worker every K steps.',
   bytesPerStep: '4D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       x = x - eta g
       every K steps:  x = average(x)`,
   partners: 'everybody',

@@ -23,7 +23,7 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1909.06335',
   whatIsSent: 'The model to every other worker every K steps.',
   bytesPerStep: '4D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       x = x - eta g
       every K steps:
         u = outerBeta u + x_start - average(x)

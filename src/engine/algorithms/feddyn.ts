@@ -33,7 +33,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2111.04263',
   whatIsSent: 'The model to every other worker every K steps.',
   bytesPerStep: '4D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       x = x - eta (g + dynamicAlpha (x - x_start + p))
       every K steps:
         p = p + x - x_start

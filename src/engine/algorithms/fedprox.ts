@@ -29,7 +29,7 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1812.06127',
   whatIsSent: 'The model to every other worker every K steps.',
   bytesPerStep: '4D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       g = g + proximalMu (x - x_start)
       x = x - eta g
       every K steps:  x = average(x)`,

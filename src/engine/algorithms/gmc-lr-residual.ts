@@ -12,7 +12,7 @@ export const gmcLrResidual: typeof gmc = {
   title: 'GMC, learning rate in the residual',
   goodFor: 'Comparing: GMC whose residual holds whole steps',
   source: 'GMC paper (arXiv 1905.12948), Algorithm 4 (appendix)',
-  box: () => `
+  pseudocode: () => `
       u = e + eta g + beta (x_before - x)
       c = compress(u)
       e = u - c

@@ -20,7 +20,7 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
   whatIsSent:
     'The compressed sum of residual and gradient up; the paper sends the dense momentum down, while here every worker computes it.',
   bytesPerStep: '8k (N-1)',
-  box: () => `
+  pseudocode: () => `
       u = e + g
       c = compress(u)
       e = u - c

@@ -21,7 +21,7 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
   bytesPerStep: '8k (N-1)',
-  box: () => `
+  pseudocode: () => `
       u = e + g + beta q
       c = compress(u)
       q = average(c)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, option } from '../optimizers/hyperparameters.ts'
 import { takeMomentumStep } from '../optimizers/sgd.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, option })
@@ -21,7 +21,7 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1905.03817',
   whatIsSent: 'The model and the momentum to every neighbor after every step.',
   bytesPerStep: '8D deg',
-  box: ({ option }) => `
+  pseudocode: ({ option }) => `
       u = beta u + g
       x = x - eta ${formatStepDirection('u', option === 'nesterov')}
       u = mix(u), x = mix(x)`,

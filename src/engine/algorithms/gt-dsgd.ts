@@ -22,7 +22,7 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1805.11454',
   whatIsSent: 'The model and the gradient tracker to every neighbor after every step.',
   bytesPerStep: '8D deg',
-  box: () => `
+  pseudocode: () => `
       v = v + g - g_before
       x = mix(x - eta v)
       v = mix(v)`,

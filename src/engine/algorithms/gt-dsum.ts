@@ -58,7 +58,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The model and the mean corrected gradient to every neighbor every K steps; with a momentum that changes at each step, the momentum too.',
   bytesPerStep: '8D deg / K',
-  box: ({ momentumChanges }) =>
+  pseudocode: ({ momentumChanges }) =>
     momentumChanges === 'each-round'
       ? `
       v = g + trackingStrength c

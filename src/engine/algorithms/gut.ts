@@ -27,7 +27,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The model to every neighbor after every step.',
   bytesPerStep: '4D deg',
-  box: () => `
+  pseudocode: () => `
       d = g + mu ((x_before - x) / eta_before - g_before)
       x = mix(x - eta d)`,
   whenMembersChange:

@@ -20,7 +20,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2301.01313',
   whatIsSent: "The model and the round's mean step to every neighbor every K steps.",
   bytesPerStep: '8D deg / K',
-  box: () => `
+  pseudocode: () => `
       x = x - eta (g + c)
       every K steps:
         z = (x_start - x) / (K eta_mean)

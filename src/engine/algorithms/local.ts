@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
 import { createLocalStep } from '../optimizers/index.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
@@ -16,7 +16,7 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'no communication: one end of every comparison',
   whatIsSent: 'Nothing.',
   bytesPerStep: '0',
-  box: ({ nesterov }) => `
+  pseudocode: ({ nesterov }) => `
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}`,
   partners: 'nobody',

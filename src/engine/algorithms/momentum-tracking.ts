@@ -18,7 +18,7 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
   arxiv: '2209.15505',
   whatIsSent: 'The model and the momentum tracker to every neighbor after every step.',
   bytesPerStep: '8D deg',
-  box: () => `
+  pseudocode: () => `
       u = beta u + g
       x = mix(x) - eta (u - c)
       c = mix(c - u) + u`,

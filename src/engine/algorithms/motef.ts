@@ -27,7 +27,7 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The compressed changes of the model and of the momentum tracker since they were last sent, after every step.',
   bytesPerStep: '16k deg',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       v = v + gamma (p - q) + m - m_before
       x = x + gamma (n - h) - eta v

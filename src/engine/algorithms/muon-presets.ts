@@ -16,7 +16,7 @@ const hyperparameters = z.object({ beta: coefficient(0.8, String(beta.descriptio
 const createMuonConfig = ({ beta }: { beta?: unknown }) =>
   optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
 
-const muonBox = `
+const muonPseudocode = `
       b = beta b + v
       x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(v + beta b)   for each inner matrix
       x = x - eta adam(v)                                               for the other weights`
@@ -64,9 +64,9 @@ export const gtMuon: Preset = {
   goodFor: 'ResNets and ViTs in few epochs, also on non-IID shards',
   source:
     'The lab’s own: gradient tracking (Pu and Nedic 2021) with Muon (Jordan 2024), after DeMuon (He et al. 2025)',
-  box: () => `
+  pseudocode: () => `
       v = mix(v + g - g_before)
-      x = mix(x) (1 - eta weightDecay)${muonBox}`,
+      x = mix(x) (1 - eta weightDecay)${muonPseudocode}`,
   equations: () => ({
     point: 'x_i',
     step: [
@@ -88,9 +88,9 @@ export const dMuon: Preset = {
   title: 'D-Muon (all-reduce)',
   goodFor: 'The fewest bytes on non-IID shards, with 1-bit gradients',
   source: 'The lab’s own name for Muon (Jordan 2024) on the mean gradient',
-  box: () => `
+  pseudocode: () => `
       v = average(g)
-      x = x (1 - eta weightDecay)${muonBox}`,
+      x = x (1 - eta weightDecay)${muonPseudocode}`,
   equations: () => ({
     point: 'x_i',
     step: [

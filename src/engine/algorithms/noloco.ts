@@ -31,7 +31,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The model to every neighbor every K steps; with random-matching, that is one other worker.',
   bytesPerStep: '4D deg / K',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       x = x - eta m
       every K steps:

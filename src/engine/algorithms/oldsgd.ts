@@ -29,7 +29,7 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'summaries by others',
   whatIsSent: 'The model to every neighbor every K steps, while the next K steps are computed.',
   bytesPerStep: '4D deg / K',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       x = x - eta m
       every K steps:  x = x - x_start + mix(x_start)`,

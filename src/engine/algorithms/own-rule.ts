@@ -49,7 +49,7 @@ export const ownRule: OwnRule = {
   source: 'Typed, not from a paper',
   whatIsSent: 'What its lines mix or average.',
   bytesPerStep: '4D deg / K',
-  box: ({ rule }) => rule,
+  pseudocode: ({ rule }) => rule,
   whenMembersChange: 'All vectors except the models begin again, as at the start.',
   partners: 'neighbors',
   onTimeVaryingTopologies: 'Whether it suits changing neighbors depends on its lines.',

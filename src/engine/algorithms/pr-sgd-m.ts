@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, localSteps, option } from '../optimizers/hyperparameters.ts'
 import { takeMomentumStep } from '../optimizers/sgd.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, option, localSteps })
@@ -21,7 +21,7 @@ export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1905.03817',
   whatIsSent: 'The model and the momentum to every other worker every K steps.',
   bytesPerStep: '8D (N-1) / K',
-  box: ({ option }) => `
+  pseudocode: ({ option }) => `
       u = beta u + g
       x = x - eta ${formatStepDirection('u', option === 'nesterov')}
       every K steps:  u = average(u), x = average(x)`,

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, coefficient, nesterov } from '../optimizers/hyperparameters.ts'
 import { takeMomentumStep } from '../optimizers/sgd.ts'
-import { formatStepDirection } from './box.ts'
+import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -27,7 +27,7 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2102.04761',
   whatIsSent: 'The model to every neighbor after every step.',
   bytesPerStep: '4D deg',
-  box: ({ nesterov }) => `
+  pseudocode: ({ nesterov }) => `
       m = beta h + g
       x' = mix(x - eta ${formatStepDirection('m', nesterov)})
       h = mu h + (1 - mu) (x - x') / eta

@@ -24,7 +24,7 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'The lab’s own: D-SUM (Du, Cheng, Ni 2024) with quasi-global momentum (Lin et al. 2021)',
   whatIsSent: 'The model to every neighbor every K steps.',
   bytesPerStep: '4D deg / K',
-  box: (_, pull) => `
+  pseudocode: (_, pull) => `
       x = x - eta (s g + (1 - s (1 - beta)) (beta m + g))
       every K steps:
         m = beta m + g_mean + ${formatPullFactor(pull)}(x - mix(x)) / (K eta_mean)

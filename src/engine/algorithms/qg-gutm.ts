@@ -32,7 +32,7 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The model to every neighbor after every step.',
   bytesPerStep: '4D deg',
-  box: (_, pull) => `
+  pseudocode: (_, pull) => `
       v = beta m + g + mu c
       u = x - eta v
       x = mix(u)

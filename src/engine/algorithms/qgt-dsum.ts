@@ -22,7 +22,7 @@ export const qgtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   title: 'QGT-DSUM',
   goodFor: 'Strongly non-IID shards, with local steps and damped tracking',
   source: 'The lab’s own: QG-DSUM with a decaying correction that follows gossip',
-  box: (_, pull) => `
+  pseudocode: (_, pull) => `
       v = g + c
       x = x - eta (s v + (1 - s (1 - beta)) (beta m + v))
       every K steps:

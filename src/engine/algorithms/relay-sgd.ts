@@ -19,7 +19,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2110.04175',
   whatIsSent: 'A sum of models to every neighbor on the tree after every step.',
   bytesPerStep: '8D (N-1) / N',
-  box: () => `
+  pseudocode: () => `
       x = x - eta g
       send j:  x + the sums received in the previous step from the neighbors other than j, with the count of models in it
       x = (x + all sums received in this step + (N - count) x_0) / N`,

@@ -20,7 +20,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1910.06378',
   whatIsSent: 'The model and the control variate to every other worker every K steps.',
   bytesPerStep: '8D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       x = x - eta (g - c + d)
       every K steps:
         c = c - d + (x_start - x) / (K eta_mean)

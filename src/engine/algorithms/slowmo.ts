@@ -28,7 +28,7 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1910.00643',
   whatIsSent: 'The model to every other worker every K steps.',
   bytesPerStep: '4D (N-1) / K',
-  box: () => `
+  pseudocode: () => `
       m = beta m + g
       x = x - eta m
       every K steps:

@@ -39,7 +39,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'summaries by others that agree',
   whatIsSent: 'The compressed sum of residual and progress to every other worker every K steps.',
   bytesPerStep: '8k (N-1) / K',
-  box: ({ overSenders }) => `
+  pseudocode: ({ overSenders }) => `
       m = beta m + g
       x = x - eta m
       every K steps:

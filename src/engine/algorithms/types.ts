@@ -198,7 +198,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * Returns the pseudocode of a worker, in the notation of `engine/rules`. Hyperparameters appear
    * under their names, and localSteps as K. A test runs it against `create`.
    */
-  box(hyperparameters: z.infer<z.ZodObject<H>>, pull?: number): string
+  pseudocode(hyperparameters: z.infer<z.ZodObject<H>>, pull?: number): string
   /** only for algorithms that this notation cannot express: their lines in TeX */
   equations?(hyperparameters: z.infer<z.ZodObject<H>>): Equations
   /**

@@ -6,7 +6,7 @@ import type { FrozenMode } from '../data/stored-images.ts'
 import { withGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { findDpSgd } from '../protection/privacy.ts'
-import { hasClients } from '../settings/fields/clients.ts'
+import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
 import { findFrozenMode } from '../settings/versions/versions.ts'
@@ -32,7 +32,7 @@ export function getWorkload(config: RunConfig, workers = 1): Workload {
   const model = withGroups(buildBaseModel(config), config)
   // DP-SGD needs the gradient of each example.
   const batch = findDpSgd(config) ? 1 : config.batchSize
-  const gradients = hasClients(config)
+  const gradients = usesClientSampling(config)
     ? Number.POSITIVE_INFINITY
     : (config.steps * config.batchSize) / batch
   const frozenMode = findFrozenMode(config)

@@ -5,7 +5,7 @@
  */
 
 import { type ConfigIssue, createConfigIssue, type SettingNote, toConfigIssue } from './errors.ts'
-import { hasClients } from './fields/clients.ts'
+import { usesClientSampling } from './fields/clients.ts'
 import { type Field, fieldsByName, type RunConfig } from './fields/index.ts'
 import { canStartFromCifarWeights } from './fields/model.ts'
 import { isChoosablePath, type SettingValues } from './paths.ts'
@@ -126,7 +126,7 @@ function flattenLayers(layers: readonly SettingsLayer[], droppedPaths?: Readonly
  */
 export const deriveSettings = (run: RunConfig): SettingValues => ({
   startFrom: run.startFrom ?? (canStartFromCifarWeights(run) ? 'cifar10' : 'scratch'),
-  ...(hasClients(run) && 'localSteps' in run.algorithm && { 'algorithm.localSteps': 1 }),
+  ...(usesClientSampling(run) && 'localSteps' in run.algorithm && { 'algorithm.localSteps': 1 }),
 })
 
 export function addDerivedSettings(run: RunConfig, derivedValues = deriveSettings(run)): RunConfig {

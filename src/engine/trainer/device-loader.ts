@@ -17,7 +17,7 @@ import type { Model } from '../models/types.ts'
 import { listOptimizerTensors } from '../optimizers/index.ts'
 import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
-import { hasClients } from '../settings/fields/clients.ts'
+import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getMaxSplitExamples } from '../settings/rounds.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
@@ -135,7 +135,7 @@ export class DeviceLoader {
       worker,
     }
     // Simulated clients need a fixed number of local steps (client-turn.ts).
-    const clientOverrides = hasClients(config) ? { localSteps: STEPS_IN_TURN } : {}
+    const clientOverrides = usesClientSampling(config) ? { localSteps: STEPS_IN_TURN } : {}
     const algorithm = definition.create(
       { ...config.algorithm, ...clientOverrides },
       {
@@ -156,7 +156,7 @@ export class DeviceLoader {
       ...data,
       views: { count: config.testViews, canFlip: data.canFlip !== false },
       strip: previewIndices,
-      hasCommonModel: hasClients(config),
+      hasCommonModel: usesClientSampling(config),
       keepsOwnState: keepsOwnState(config),
       firstWorkerTestsAlone:
         config.personal !== 'none' && getRunBehavior(config).firstTestsAveraged,

@@ -6,7 +6,7 @@ import { parseProvenance } from '../data/provenance.ts'
 import { getDataTraits } from '../modalities/data-traits.ts'
 import { computeEpsilon } from '../protection/accountant.ts'
 import { findDifferentialPrivacy } from '../protection/privacy.ts'
-import { hasClients } from '../settings/fields/clients.ts'
+import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { MetricEvent } from './events.ts'
 
@@ -62,7 +62,7 @@ function countMaxUses(events: readonly MetricEvent[], config: RunConfig): number
     (max, event) => Math.max(max, event.type === 'finished' ? event.steps : event.step),
     0,
   )
-  if (hasClients(config)) return countMaxParticipations(config, steps)
+  if (usesClientSampling(config)) return countMaxParticipations(config, steps)
   // Workers that join later than the first `config.workers` get their shards from a new partition
   // of the same data set. So the passes over all partitions add up.
   const passesByPartition = new Map<number, number>()

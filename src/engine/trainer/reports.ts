@@ -8,7 +8,7 @@ import { bytesToHex } from '@noble/hashes/utils.js'
 import { computeEffectiveClasses, findMainClasses } from '../data/partition.ts'
 import { getDataTraits } from '../modalities/data-traits.ts'
 import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
-import { hasClients } from '../settings/fields/clients.ts'
+import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { Counters } from './counters.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import { computeActiveShare } from './participation.ts'
@@ -95,7 +95,7 @@ export class MetricReporter {
     const seconds = this.counters.seconds()
     // The share of a step's images that this worker has processed. Simulated clients are divided
     // evenly among the workers.
-    const activeShare = hasClients(config)
+    const activeShare = usesClientSampling(config)
       ? 1 / communicator.size
       : computeActiveShare(config, communicator.size, worker)
     onEvent({

@@ -18,7 +18,7 @@ import { randomStream } from '../base/random.ts'
 import { SKETCH_SIZE } from '../base/sketch.ts'
 import type { Vector } from '../base/vector.ts'
 import { getDataTraits } from '../modalities/data-traits.ts'
-import { hasClients } from '../settings/fields/clients.ts'
+import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { findRoundEnd } from '../settings/rounds.ts'
 import type { SketchEvent } from './events.ts'
@@ -37,7 +37,8 @@ export function findReasonAgainstSketches(config: RunConfig): string | null {
     return 'Protected runs send no sketches, since these would reveal what the protection hides.'
   if (getDataTraits(config).isPrivate)
     return 'Runs on your own data send no sketches, since every tab of the room would see them.'
-  if (hasClients(config)) return 'Clients keep no model between rounds, so they have no sketches.'
+  if (usesClientSampling(config))
+    return 'Clients keep no model between rounds, so they have no sketches.'
   return config.workers === 1 ? 'A single worker has nobody to disagree with.' : null
 }
 

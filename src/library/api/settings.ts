@@ -43,7 +43,7 @@ export async function planWithSettings<
   try {
     const runPlan = await planRun(choices, {
       version: readDefaultsVersion(settings),
-      ...(importedModel && { detectedValues: importedModel.found }),
+      ...(importedModel && { detectedValues: importedModel.detectedValues }),
     })
     if (!importedModel) return runPlan
     const { config, notes } = runPlan

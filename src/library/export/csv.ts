@@ -10,13 +10,13 @@ import {
   type WorkerEvaluation,
 } from '../../cluster/index.ts'
 import {
-  hasClients,
   type MetricEvent,
   metricEvent,
   type PayloadByKind,
   type PayloadKind,
   payloadKinds,
   type RunConfig,
+  usesClientSampling,
 } from '../../engine/index.ts'
 
 const toBytesColumn = (kind: PayloadKind) => `${kind}Bytes` as const
@@ -182,7 +182,7 @@ export function buildWorkerTable(
   config: Pick<RunConfig, 'workers' | 'clients'>,
   results: Iterable<WorkerEvaluation>,
 ): Table {
-  const sharedColumns = hasClients(config) ? clientResults : sharedResults
+  const sharedColumns = usesClientSampling(config) ? clientResults : sharedResults
   const evaluations = groupEvaluationsByStep(results)
   // Workers may have joined during the run.
   const workerCount = evaluations.reduce(
@@ -190,7 +190,7 @@ export function buildWorkerTable(
     config.workers,
   )
   const ranks = Array.from({ length: workerCount }, (_, rank) => rank)
-  const workerColumns = hasClients(config)
+  const workerColumns = usesClientSampling(config)
     ? []
     : perWorkerResults.flatMap((name) => ranks.map((rank) => ({ name, rank })))
   return [

@@ -4,7 +4,7 @@
  */
 
 import { useEffect } from 'react'
-import { getDataNouns, getTask, hasClients, isPersonalized } from '../../../engine/index.ts'
+import { getDataNouns, getTask, isPersonalized, usesClientSampling } from '../../../engine/index.ts'
 import { adaptAxisNames } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
@@ -50,7 +50,7 @@ export function Charts({ only: onlyChartNames }: { only?: readonly string[] }) {
   const workerLines = useWorkerLines()
   const task = useLab((state) => getTask(getChartedSettings(state)))
   const comparedRuns = useComparedRuns(task)
-  const isCrossDevice = useLab(({ run }) => run !== null && hasClients(run.config))
+  const isCrossDevice = useLab(({ run }) => run !== null && usesClientSampling(run.config))
   const hasPersonalizedRun = useLab(({ run, earlierRuns }) =>
     [run, ...earlierRuns].some((shownRun) => shownRun && isPersonalized(shownRun.config)),
   )

@@ -12,10 +12,10 @@ import {
   formatNameList,
   getPrivacyUnit,
   getTask,
-  hasClients,
   payloadKinds,
   resolveInputFormat,
   sum,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { capitalize, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -90,7 +90,7 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   const formatScore = (statistic: keyof typeof labels) =>
     formatRunScore(run.config, figures, statistic) ?? '–'
   const testSets = describeTestSets(result?.tested, run.config)
-  const isCrossDevice = hasClients(run.config)
+  const isCrossDevice = usesClientSampling(run.config)
   if (result)
     facts.push({
       name: labels.averaged,

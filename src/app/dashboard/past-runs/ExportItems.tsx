@@ -10,9 +10,9 @@ import { writeSafetensors } from '../../../cluster/index.ts'
 import {
   getErrorMessage,
   getTask,
-  hasClients,
   isPersonalized,
   type TrainedModel,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import {
   buildRepeatCommand,
@@ -44,9 +44,11 @@ interface ExportItemsProps {
 export function ExportItems({ getRun, loadRun, model = null, owner, children }: ExportItemsProps) {
   const [{ config }] = useState(getRun)
   const [showsMore, setShowsMore] = useState(false)
-  const chartTitles = listCharts(getTask(config), hasClients(config), isPersonalized(config)).map(
-    ({ title: chartTitle }) => chartTitle,
-  )
+  const chartTitles = listCharts(
+    getTask(config),
+    usesClientSampling(config),
+    isPersonalized(config),
+  ).map(({ title: chartTitle }) => chartTitle)
   const save: RunExports['save'] = async (write) => {
     try {
       const exportable = await loadRun()

@@ -8,8 +8,8 @@ import {
   findUserData,
   getProgressUnit,
   getTask,
-  hasClients,
   resolveRawDataFormat,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { listClassNames } from '../../base/datasets.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
@@ -86,7 +86,7 @@ export function Predictions() {
   // Whether the examples of this run may be displayed as images.
   const canShowImages = findUserData(run.config)?.showsExamples ?? true
   // Workers that simulate clients all have the same model.
-  const hasSingleModel = run.workers.length === 1 || hasClients(run.config)
+  const hasSingleModel = run.workers.length === 1 || usesClientSampling(run.config)
   // Without a separate averaged model, only the worker's own predictions are shown.
   const isOnlyModel = hasSingleModel || predictions?.averagedConfusion === null
   return (

@@ -8,10 +8,10 @@ import { PencilIcon } from 'lucide-react'
 import { memo, useState } from 'react'
 import {
   countImagesPerStep,
-  hasClients,
   isAttacker,
   type RunConfig,
   sum,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { listClassNames } from '../../base/datasets.ts'
 import { formatBytes, isolateBidi } from '../../base/format.ts'
@@ -69,7 +69,8 @@ export function TabRow({ participant, run, metrics, waitingText, isDetailed }: R
     run && worker && isDetailed
       ? [formatStep(run.config, worker.step), formatBytes(worker.sentBytes)]
       : []
-  const shard = rank === null || !run || hasClients(run.config) ? undefined : run.shards?.[rank]
+  const shard =
+    rank === null || !run || usesClientSampling(run.config) ? undefined : run.shards?.[rank]
   let rankText = ''
   if (rank !== null && isDetailed) rankText = swarmTexts.rank(rank)
   if (rank === null && isActive(run) && !run.simulation) rankText = swarmTexts.watching

@@ -5,7 +5,12 @@
 
 import { useRef } from 'react'
 import { describeTrafficCost } from '../../../cluster/index.ts'
-import { getDataTraits, getModality, hasClients, type RunConfig } from '../../../engine/index.ts'
+import {
+  getDataTraits,
+  getModality,
+  type RunConfig,
+  usesClientSampling,
+} from '../../../engine/index.ts'
 import { findRunLength, getEpochsByRunLength, setRunLength } from '../../../library/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -36,7 +41,9 @@ function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated:
   // Lessons set the lengths of their runs themselves, and quick kinds of runs need no estimate.
   if (hasLesson || !getModality(config).isSlow) return null
   const canChooseLength =
-    getDataTraits(config).hasPartition && getModality(config).countsEpochs && !hasClients(config)
+    getDataTraits(config).hasPartition &&
+    getModality(config).countsEpochs &&
+    !usesClientSampling(config)
   return (
     <>
       {canChooseLength && (

@@ -1,4 +1,4 @@
-import { getTask, hasClients, sum } from '../../../engine/index.ts'
+import { getTask, sum, usesClientSampling } from '../../../engine/index.ts'
 import { listClassNames } from '../../base/datasets.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -29,7 +29,7 @@ export default function OwnShard() {
   const { metrics } = useLiveMetrics(countEvaluations)
   const samples = useSamples(shardView, areSettingsKnown)
   if (!areSettingsKnown || ownRank === null || !config || !shards?.[ownRank]) return null
-  if (getTask(config) !== 'classification' || hasClients(config)) return null
+  if (getTask(config) !== 'classification' || usesClientSampling(config)) return null
   const counts = shards[ownRank]
   const images = samples[ownRank]
   const classNames = listClassNames(config, counts.length)

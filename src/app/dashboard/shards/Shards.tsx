@@ -5,7 +5,7 @@
  * run, with a slider for the Dirichlet α.
  */
 
-import { getTask, hasClients, isText } from '../../../engine/index.ts'
+import { getTask, isText, usesClientSampling } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
 import { listClassNames } from '../../base/datasets.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
@@ -91,7 +91,7 @@ function ShardsCard({
         empty={problem ?? (run && run.phase !== 'preparing' ? emptyAfterEnd : empty)}
       />
     )
-  if (hasClients(config))
+  if (usesClientSampling(config))
     return (
       <Card
         className="shards"

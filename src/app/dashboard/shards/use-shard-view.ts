@@ -4,7 +4,7 @@
  */
 
 import { useState } from 'react'
-import { findUserData, hasClients } from '../../../engine/index.ts'
+import { findUserData, usesClientSampling } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { isFollowingHostLesson } from '../../lab/lessons/position.ts'
 import { getShownControls } from '../../lab/lessons/visit.ts'
@@ -59,7 +59,7 @@ export function useShardView(): ShardView {
       : plannedPartition !== null && !usesPartition(run, plannedPartition)
   const shownRun = run && (isRunActive || !isOutdated) ? run : null
   const config = shownRun ? pickPartitionSettings(shownRun.config) : plannedPartition
-  const isCrossDevice = config !== null && hasClients(config)
+  const isCrossDevice = config !== null && usesClientSampling(config)
   // The shards are computed from the settings unless an active run reports them. That is needed
   // because recordings may lack them, and a cross-device run does not report those of its clients.
   // They are also computed after a run has ended, so that the table does not jump when the α slider

@@ -10,10 +10,10 @@ import {
   findExchangeGraph,
   findPartnerKind,
   getTask,
-  hasClients,
   isAttacker,
   isOnGpu,
   type RunConfig,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
 import { listClassNames } from '../../base/datasets.ts'
@@ -50,7 +50,7 @@ export function Swarm() {
   const { metrics } = useLiveMetrics()
   // Subscribes to the clock, because whether a worker counts as waiting depends on the time.
   useLab((state) => state.nowMs)
-  const hasClassShards = getTask(config) === 'classification' && !hasClients(config)
+  const hasClassShards = getTask(config) === 'classification' && !usesClientSampling(config)
   const shards = hasClassShards ? (shardView.shards ?? []) : []
   const classes = shards.length > 0 ? listClassNames(config, shards[0].length) : []
   const shownClassIndex = useShownClass(classes, shards, run !== null)

@@ -12,11 +12,11 @@ import {
   type Equation,
   findAlgorithm,
   getEffectiveOptimizer,
-  hasClients,
   optimizers,
   type RunConfig,
   resolveResetCompressor,
   stepsPerRound,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import {
   type Draft,
@@ -182,7 +182,7 @@ function AlgorithmEquations({
   } = buildEquations(definition, algorithm, optimizer, choosePull(config))
   // Cross-device runs cannot use an editable rule.
   const editableRuleText =
-    isEdited || hasClients(config) ? null : toRuleText(algorithm, choosePull(config))
+    isEdited || usesClientSampling(config) ? null : toRuleText(algorithm, choosePull(config))
   // `point` is where the algorithm takes its gradient. Weight decay is added to the gradient,
   // unless the optimizer applies it separately.
   const hasDecoupledDecay = optimizers[getEffectiveOptimizer(config).id].decaysModel
@@ -222,7 +222,7 @@ function AlgorithmEquations({
         {round.length > 0 && (
           <EquationList
             title={
-              hasClients(config)
+              usesClientSampling(config)
                 ? updateRuleTexts.endOfRound
                 : updateRuleTexts.everyRound(countStepsBetweenRounds(config))
             }
@@ -232,7 +232,7 @@ function AlgorithmEquations({
         )}
         <p>
           <strong>{updateRuleTexts.sent}</strong>{' '}
-          {hasClients(config) ? updateRuleTexts.sentByClients : definition.whatIsSent}
+          {usesClientSampling(config) ? updateRuleTexts.sentByClients : definition.whatIsSent}
           {config.compressUpdates && updateRuleTexts.sentCompressed}
         </p>
         {editableRuleText !== null && (
@@ -314,7 +314,7 @@ function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
   )
   const helpByPath = new Map(flattenVariantFields(runFields).map(({ path, help }) => [path, help]))
   const { compressor, topology } = config
-  const isCrossDevice = hasClients(config)
+  const isCrossDevice = usesClientSampling(config)
   const compressorCount = config.compressUpdates ? 1 : (definition?.compressors ?? 0)
   const compressorSymbols = [
     { letter: 'C(v)', choice: compressor },

@@ -8,10 +8,10 @@ import {
   type AlgorithmConfig,
   algorithms,
   compileRule,
-  hasClients,
   type RunConfig,
   toOwnRuleMacroName,
   typesetName,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 
 /** Hyperparameters without a letter below are written out. */
@@ -116,10 +116,10 @@ export function getSymbolValues(
   const { algorithm, optimizer, weightDecay, learningRate } = config
   const { id: _, localSteps, ...otherHyperparameters } = algorithm
   // A client has no fixed number of local steps, because that depends on the size of its shard.
-  const hyperparameters = hasClients(config)
+  const hyperparameters = usesClientSampling(config)
     ? otherHyperparameters
     : { ...otherHyperparameters, localSteps }
-  const workers = hasClients(config) ? config.clientsPerRound : config.workers
+  const workers = usesClientSampling(config) ? config.clientsPerRound : config.workers
   const numericHyperparameters = Object.fromEntries(
     Object.entries(hyperparameters).filter(
       (entry): entry is [string, number] => typeof entry[1] === 'number',

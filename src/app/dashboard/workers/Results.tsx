@@ -10,9 +10,9 @@ import {
   bitsPerCharacter,
   getProgressUnit,
   getTask,
-  hasClients,
   scores,
   type Task,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { formatTableForPasting } from '../../../library/index.ts'
 import { formatBits, formatCount, formatNumber } from '../../base/format.ts'
@@ -84,7 +84,7 @@ export function Results() {
   const ownRank = useLab(findOwnRank)
   const { metrics } = useLiveMetrics(countEvaluations)
   const [chosenResult, setChosenResult] = useState<ResultName>('accuracy')
-  if (run && hasClients(run.config)) return null
+  if (run && usesClientSampling(run.config)) return null
   if (!run || metrics.evaluationCount === 0)
     return <Card title={texts.title} help={texts.help} empty={workerTexts.invariantsEmpty} />
   const stepOrRound = getProgressUnit(run.config)

@@ -4,7 +4,12 @@
  */
 
 import { createMixingSchedule } from '../../../cluster/index.ts'
-import { findAlgorithm, findPartnerKind, hasClients, stepsPerRound } from '../../../engine/index.ts'
+import {
+  findAlgorithm,
+  findPartnerKind,
+  stepsPerRound,
+  usesClientSampling,
+} from '../../../engine/index.ts'
 import { formatDuration, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
@@ -30,7 +35,7 @@ import './workers.css'
 
 export default function Workers() {
   // Workers that simulate clients all have the same model, so they are not compared.
-  const isCrossDevice = useLab(({ run }) => run !== null && hasClients(run.config))
+  const isCrossDevice = useLab(({ run }) => run !== null && usesClientSampling(run.config))
   const workerLines = useWorkerLines()
   return (
     <div className="view workers-view">

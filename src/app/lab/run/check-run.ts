@@ -3,7 +3,7 @@
  * becomes a worker; in a simulation, the draft has the number of workers.
  */
 
-import { countImagesPerWorker, getDataNouns, hasClients } from '../../../engine/index.ts'
+import { countImagesPerWorker, getDataNouns, usesClientSampling } from '../../../engine/index.ts'
 import {
   type CheckedDraft,
   checkDraft,
@@ -53,7 +53,7 @@ function checkBatchFitsShard(checked: CheckedDraft): CheckedDraft {
   const { config } = checked
   const shardSize = config ? countImagesPerWorker(config) : 0
   // In cross-device runs, the data is divided among the clients instead of the workers.
-  if (!config || hasClients(config) || config.batchSize <= shardSize) return checked
+  if (!config || usesClientSampling(config) || config.batchSize <= shardSize) return checked
   return {
     config: null,
     issues: { batchSize: runTexts.batchTooLarge(shardSize, getDataNouns(config.dataset)) },

@@ -8,9 +8,9 @@ import { flushSync } from 'react-dom'
 import {
   buildModel,
   getDataNouns,
-  hasClients,
   isText,
   resolveInputFormat,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -156,7 +156,7 @@ export function useStaleSeconds(): number | null {
   return useLab(({ run, metrics, nowMs, lastActivityAtMs }) => {
     if (run?.phase !== 'running' || lastActivityAtMs === 0) return null
     // In a cross-device run, the duration of a round is unknown until the first metric arrives.
-    if (hasClients(run.config) && metrics.isEmpty) return null
+    if (usesClientSampling(run.config) && metrics.isEmpty) return null
     const silentMs = nowMs - lastActivityAtMs
     return silentMs > STALE_MS + STALE_STEPS * findSlowestStepMs(metrics)
       ? Math.floor(silentMs / 1_000)

@@ -7,12 +7,12 @@
 import {
   getDataTraits,
   getEffectiveOptimizer,
-  hasClients,
   isSameConfig,
   type RecipeName,
   type RunConfig,
   recipeNames,
   resetMeasuredBatchSizes,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import {
   checkDraft,
@@ -84,7 +84,7 @@ export function findOriginalRun<Run extends Pick<StoredRun, 'id' | 'config' | 'e
  * no suggestions.
  */
 const canRepeat = (config: RunConfig) =>
-  getDataTraits(config).isLoadable && !hasClients(config) && !config.parent
+  getDataTraits(config).isLoadable && !usesClientSampling(config) && !config.parent
 
 const matchesControlExperiment = (config: RunConfig, { settings }: ControlExperiment) =>
   isSameConfig(resetMeasuredBatchSizes(config), resolveDraftConfig(toDraft(settings)))

@@ -10,13 +10,13 @@ import { createMixingSchedule } from '../../../cluster/index.ts'
 import {
   findExchangeGraph,
   findPartnerKind,
-  hasClients,
   hasSecureAggregation,
   isTimeVarying,
   payloadKinds,
   type RunConfig,
   stepsPerRound,
   sum,
+  usesClientSampling,
   usesCompressor,
 } from '../../../engine/index.ts'
 import { listGatherSteps } from '../../../p2p/index.ts'
@@ -128,7 +128,8 @@ function areReceiversKnown(
   { config, workerCount }: TrafficContext,
   metrics: MetricsStore,
 ): boolean {
-  if (metrics.workersChanged || hasClients(config) || hasSecureAggregation(config)) return false
+  if (metrics.workersChanged || usesClientSampling(config) || hasSecureAggregation(config))
+    return false
   const workers = metrics.listWorkers()
   if (workers.some(({ rank }) => rank >= workerCount)) return false
   const hasAllSteps = workers.every(({ steps, step }) => steps.length === step)

@@ -7,11 +7,11 @@
  */
 
 import {
-  hasClients,
   modalities,
   type Nouns,
   type RunConfig,
   truncateText,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import {
   type Draft,
@@ -72,7 +72,7 @@ const activeSettingsCache = new WeakMap<RunConfig, ActiveSetting[]>()
 function listActiveSettings(config: RunConfig): ActiveSetting[] {
   const cachedSettings = activeSettingsCache.get(config)
   if (cachedSettings) return cachedSettings
-  const isCrossDevice = hasClients(config)
+  const isCrossDevice = usesClientSampling(config)
   const draft = { ...toDraft(config), ...(isCrossDevice && { rounds: String(config.steps) }) }
   const settings = listActiveFields(draft)
     .filter(({ path }) => !isCrossDevice || path !== 'steps')
@@ -140,7 +140,8 @@ export function findOnlyDifference(
   const isCompared = (path: string) => {
     if (path === 'steps' || path === 'rounds') return !haveSameEpochs
     // The result of a run with clients does not depend on how many workers simulate them.
-    if (path === 'workers' && hasClients(config) && hasClients(otherConfig)) return false
+    if (path === 'workers' && usesClientSampling(config) && usesClientSampling(otherConfig))
+      return false
     const isSimulated = true
     return path !== 'epochs' && drafts.every((draft) => isFieldShown(path, draft, isSimulated))
   }

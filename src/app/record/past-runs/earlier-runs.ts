@@ -4,7 +4,7 @@
  * of it.
  */
 
-import { getTask, hasClients, type RunConfig, type Task } from '../../../engine/index.ts'
+import { getTask, type RunConfig, type Task, usesClientSampling } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
 import type { CurvePoint } from '../charts/drawing/props.ts'
@@ -118,7 +118,7 @@ const createEarlierRun = (
 })
 
 function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
-  const isCrossDevice = hasClients(config)
+  const isCrossDevice = usesClientSampling(config)
   const mayBePersonalized = !isCrossDevice
   const curves = listCharts(getTask(config), isCrossDevice, mayBePersonalized).flatMap(
     ({ name, buildRows, summaryKey }): [string, SummaryPoint[]][] => {

@@ -1,4 +1,9 @@
-import { getProgressUnit, getTask, hasClients, isPersonalized } from '../../../engine/index.ts'
+import {
+  getProgressUnit,
+  getTask,
+  isPersonalized,
+  usesClientSampling,
+} from '../../../engine/index.ts'
 import { createWorkerLines, listFreezeMarks, resolveChartOptions } from '../charts/chart.ts'
 import type { ExportedChart } from '../charts/drawing/chart-file.tsx'
 import { listCharts } from '../charts/index.ts'
@@ -25,32 +30,34 @@ export function buildExportedCharts(
   { earlier: earlierRuns, ...userChoice }: ChartViewOptions,
 ): ExportedChart[] {
   const workerLines = createWorkerLines(workers.map(({ name }) => name))
-  const charts = listCharts(getTask(config), hasClients(config), isPersonalized(config)).map(
-    (chart): ExportedChart => {
-      const { axis, smoothing, unit, xUnit } = resolveChartOptions(
-        chart,
-        userChoice,
-        getProgressUnit(config),
-      )
-      return {
-        ...chart,
-        unit,
-        xUnit,
-        references: chart.listReferences?.(config),
-        freezes: listFreezeMarks(chart, config, metrics, axis),
-        rows: chart.buildRows(metrics, axis, smoothing, {
-          config,
-          parameters,
-          workerCount: workers.length,
-        }),
-        lines: chart.listLines(workerLines),
-        earlierLines: earlierRuns.map((run) => ({
-          ...run,
-          points: getSummaryCurve(run, chart, axis, smoothing),
-        })),
-      }
-    },
-  )
+  const charts = listCharts(
+    getTask(config),
+    usesClientSampling(config),
+    isPersonalized(config),
+  ).map((chart): ExportedChart => {
+    const { axis, smoothing, unit, xUnit } = resolveChartOptions(
+      chart,
+      userChoice,
+      getProgressUnit(config),
+    )
+    return {
+      ...chart,
+      unit,
+      xUnit,
+      references: chart.listReferences?.(config),
+      freezes: listFreezeMarks(chart, config, metrics, axis),
+      rows: chart.buildRows(metrics, axis, smoothing, {
+        config,
+        parameters,
+        workerCount: workers.length,
+      }),
+      lines: chart.listLines(workerLines),
+      earlierLines: earlierRuns.map((run) => ({
+        ...run,
+        points: getSummaryCurve(run, chart, axis, smoothing),
+      })),
+    }
+  })
   return charts.filter(({ rows, lines }) =>
     rows.some((row) => lines.some(({ key }) => row[key] !== undefined)),
   )

@@ -26,9 +26,9 @@ import {
   findPartnerKind,
   findUserData,
   getTask,
-  hasClients,
   type RunConfig,
   scores,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { readRuleName } from '../../../library/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
@@ -120,7 +120,7 @@ export function formatRunTitle(config: RunConfig): string {
   const partitionLabel = partitionLabels[partition] ?? `α ${alpha}`
   const topologyLabels =
     findPartnerKind({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
-  const participantsLabel = hasClients(config)
+  const participantsLabel = usesClientSampling(config)
     ? `${clients} clients`
     : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
   const modelLabels =
@@ -167,7 +167,7 @@ export function computeRunFigures(metrics: MetricsStore): RunFigures {
  */
 export function listAveragedEvaluations(metrics: MetricsStore, config: RunConfig): Evaluation[] {
   const curve = buildAveragedCurve(metrics.evaluationEvents(), computeMean)
-  return hasClients(config)
+  return usesClientSampling(config)
     ? withClientBytes(curve, computeRunFigures(metrics).serverBytes ?? 0, config.steps)
     : curve
 }

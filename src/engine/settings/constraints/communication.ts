@@ -10,7 +10,7 @@ import { stepsPerRound } from '../../algorithms/index.ts'
 import { hasUnevenShards } from '../../modalities/index.ts'
 import { isTimeVarying, twoWayTopologies } from '../../topology/graphs.ts'
 import { findOwnGraph } from '../../topology/own-graph.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import { findExchangeGraph, usesCompressor } from '../rounds.ts'
 import {
   algorithmLacks,
@@ -73,7 +73,7 @@ export const communicationConstraints: Constraint[] = [
     'compressDownlink',
     (run) =>
       run.compressDownlink &&
-      hasClients(run) &&
+      usesClientSampling(run) &&
       'allowed: false with clients, which have missed earlier answers and need the whole model',
   ),
   dropIf(
@@ -98,7 +98,7 @@ export const communicationConstraints: Constraint[] = [
   ),
   noteNoEffectIf(
     ['aggregation', 'float16'],
-    (run) => hasClients(run) && 'workers add up the updates of their clients exactly',
+    (run) => usesClientSampling(run) && 'workers add up the updates of their clients exactly',
   ),
   warnIf(
     'aggregation',
@@ -232,7 +232,9 @@ export const communicationConstraints: Constraint[] = [
       'defence',
     ],
     (run) =>
-      run.workers === 1 && !hasClients(run) && 'it takes several workers to make a difference',
+      run.workers === 1 &&
+      !usesClientSampling(run) &&
+      'it takes several workers to make a difference',
   ),
   noteNoEffectIf(
     'algorithm.weighted',

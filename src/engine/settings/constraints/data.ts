@@ -14,7 +14,7 @@ import type { UserSetting } from '../../modalities/modality.ts'
 import { canHoldCanary } from '../../modalities/text-runs.ts'
 import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { MAX_CLASSES } from '../../text/class-names.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { datasetsWithOwners } from '../fields/data.ts'
 import { countRunSteps } from '../fields/training.ts'
@@ -157,15 +157,16 @@ export const dataConstraints: Constraint[] = [
     const shardCount = getOwnIndices(run)?.shards.length
     if (!shardCount)
       return 'allowed with own-indices: a list of indices for each worker, such as [[0, 1], [2, 3]]'
-    const hasTooManyShards = shardCount > MAX_WORKERS && !hasClients(run)
+    const hasTooManyShards = shardCount > MAX_WORKERS && !usesClientSampling(run)
     return (
       hasTooManyShards &&
       `these are ${shardCount} shards; allowed: ${MAX_WORKERS} for workers. For more, set ${run.formatName('clients')} to their number`
     )
   }),
   warnIf('indices', (run) => {
-    const { shared: sharedCount, leaked: leakedCount, tests: testSplits } = getOwnIndices(run) ?? {}
-    const ignoresTestSplits = hasClients(run) || (run.modality.needsBackbone && !findUserData(run))
+    const { shared: sharedCount, leakedCount, tests: testSplits } = getOwnIndices(run) ?? {}
+    const ignoresTestSplits =
+      usesClientSampling(run) || (run.modality.needsBackbone && !findUserData(run))
     return [
       sharedCount && `the shards overlap: ${sharedCount} indices are in several of them`,
       leakedCount &&
@@ -179,9 +180,9 @@ export const dataConstraints: Constraint[] = [
   }),
   refuseIf(
     'workers',
-    (run) => !hasClients(run) && explainShardMismatch(run, run.workers, MAX_WORKERS),
+    (run) => !usesClientSampling(run) && explainShardMismatch(run, run.workers, MAX_WORKERS),
   ),
-  refuseIf('clients', (run) => hasClients(run) && explainShardMismatch(run, run.clients)),
+  refuseIf('clients', (run) => usesClientSampling(run) && explainShardMismatch(run, run.clients)),
   refuseIf('trainImages', (run) => {
     const indexEnd = getOwnIndices(run)?.end ?? 0
     return (
@@ -251,12 +252,12 @@ export const dataConstraints: Constraint[] = [
 
   dropIf(
     ['clientsPerRound', 'candidates', 'localEpochs', 'clipClients'],
-    (run) => !hasClients(run) && `it is for runs with ${run.formatName('clients')}`,
+    (run) => !usesClientSampling(run) && `it is for runs with ${run.formatName('clients')}`,
   ),
   dropStrictlyIf(
     'rounds',
     (run) =>
-      !hasClients(run) &&
+      !usesClientSampling(run) &&
       `it is for runs with ${run.formatName('clients')}; others have steps or epochs`,
   ),
   dropStrictlyIf(
@@ -268,13 +269,13 @@ export const dataConstraints: Constraint[] = [
   dropIf(
     'algorithm.localSteps',
     (run) =>
-      hasClients(run) &&
+      usesClientSampling(run) &&
       `${run.formatName('clients')} lets each client go through its images, ${run.formatName('localEpochs')} times, however many steps that takes`,
   ),
   refuseIf('clients', (run) => {
     const { title, samplesWorkers } = run.algorithmDefinition
     const imageCount = run.trainImages - run.heldOutImages
-    if (!hasClients(run)) return null
+    if (!usesClientSampling(run)) return null
     if (findUserData(run))
       return `allowed with your own ${run.modality.nouns.data}: 0; ${WHY_NO_CLIENTS}. To sample among workers, use ${run.formatName('participation')}`
     if (!samplesWorkers)
@@ -287,7 +288,7 @@ export const dataConstraints: Constraint[] = [
     refuseIf(
       name,
       (run) =>
-        hasClients(run) &&
+        usesClientSampling(run) &&
         run[name] !== requiredWithClients[name] &&
         `allowed: ${requiredWithClients[name]} with clients`,
     ),
@@ -295,7 +296,7 @@ export const dataConstraints: Constraint[] = [
   refuseIf(
     'clientsPerRound',
     (run) =>
-      hasClients(run) &&
+      usesClientSampling(run) &&
       run.clientsPerRound > run.clients &&
       `allowed: at most ${run.clients}, the number of clients`,
   ),

@@ -1,6 +1,6 @@
 /* Looks up the paths, hyperparameters and defaults of settings (../fields/index.ts). */
 
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import {
   type Field,
   fieldsByName,
@@ -29,7 +29,7 @@ export function listHyperparameters(run: RunConfig, settingName: string): Field[
  * that the run has chosen, such as its algorithm.
  */
 export function findDefaultValue(run: RunConfig, path: string): unknown {
-  if (path === 'algorithm.localSteps' && hasClients(run)) return 1
+  if (path === 'algorithm.localSteps' && usesClientSampling(run)) return 1
   const settingName = settingNameByPath.get(path) ?? path
   const fields = [fieldsByName.get(settingName), ...listHyperparameters(run, settingName)]
   return fields.find((field) => field?.path === path)?.defaultValue

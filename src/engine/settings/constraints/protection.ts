@@ -14,7 +14,7 @@ import {
   hasSecureAggregation,
   MIN_SECURE_AGGREGATION_WORKERS,
 } from '../../protection/privacy.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { usesCompressor } from '../rounds.ts'
 import {
@@ -29,7 +29,8 @@ import {
 const hasAttack = (run: CheckedRun) => run.attack !== 'none'
 const hasRobustAggregation = (run: CheckedRun) => run.defence !== 'none'
 const isGossip = (run: CheckedRun) => run.algorithmDefinition.partners === 'neighbors'
-const usesSecureAggregation = (run: CheckedRun) => hasSecureAggregation(run) && !hasClients(run)
+const usesSecureAggregation = (run: CheckedRun) =>
+  hasSecureAggregation(run) && !usesClientSampling(run)
 const explainNoCommunication = ({ algorithmDefinition }: CheckedRun) =>
   algorithmDefinition.partners === 'nobody' &&
   `allowed: none, for with ${algorithmDefinition.title} nobody sends anything`
@@ -188,7 +189,7 @@ export const protectionConstraints: Constraint[] = [
       clientsSendMore,
       whyNoSecureAggregation: reason = noSecureAggregationReasons[partners],
     } = run.algorithmDefinition
-    if (!hasClients(run))
+    if (!usesClientSampling(run))
       return usesSecureAggregation(run) && reason && `allowed with ${title}: none, dp. ${reason}`
     if (hasSecureAggregation(run))
       return 'allowed with clients: none, dp. Workers add up what clients send before they send it'

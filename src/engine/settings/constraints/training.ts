@@ -16,7 +16,7 @@ import type { Group, Model } from '../../models/types.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { parseBatchSizeList } from '../batch-sizes.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import {
   buildBaseModel,
@@ -44,7 +44,7 @@ const NO_CIFAR_WEIGHTS =
 
 /** Returns why all workers must have the same batch size, or a falsy value if they need not. */
 export const explainEqualBatches = (run: RunConfig) =>
-  hasClients(run)
+  usesClientSampling(run)
     ? 'a client’s batch must not depend on who plays it'
     : findDifferentialPrivacy(run) && 'differential privacy needs equal batches'
 
@@ -129,14 +129,15 @@ export const trainingConstraints: Constraint[] = [
     (run) => run.loraRank === 0 && `${run.formatWithValue('loraRank')} has no adapters`,
   ),
   refuseIf('personal', (run) =>
-    run.personal !== 'none' && hasClients(run)
+    run.personal !== 'none' && usesClientSampling(run)
       ? `allowed: none ${CLIENTS_ARE_STATELESS}`
       : explainInvalidTensorGroup('personal', run),
   ),
   refuseIf('frozen', (run) => explainInvalidTensorGroup('frozen', run)),
   refuseIf(
     'fineTuneSteps',
-    (run) => run.fineTuneSteps > 0 && hasClients(run) && `allowed: 0 ${CLIENTS_ARE_STATELESS}`,
+    (run) =>
+      run.fineTuneSteps > 0 && usesClientSampling(run) && `allowed: 0 ${CLIENTS_ARE_STATELESS}`,
   ),
   dropIf(
     'fineTuneRate',
@@ -161,7 +162,9 @@ export const trainingConstraints: Constraint[] = [
   noteNoEffectIf(
     ['steps', 'epochs'],
     (run) =>
-      hasClients(run) && run.rounds > 0 && `${run.formatName('rounds')} says how long the run is`,
+      usesClientSampling(run) &&
+      run.rounds > 0 &&
+      `${run.formatName('rounds')} says how long the run is`,
   ),
   noteNoEffectIf(
     'quickEvaluations',
@@ -234,7 +237,7 @@ export const trainingConstraints: Constraint[] = [
     'calibrationImages',
     (run) =>
       run.calibrationImages > 0 &&
-      hasClients(run) &&
+      usesClientSampling(run) &&
       'allowed with clients: 0, because it takes a round of everybody for each layer',
   ),
   warnIf(
@@ -254,13 +257,13 @@ export const trainingConstraints: Constraint[] = [
   warnIf(
     'ownModelTests',
     (run) =>
-      (hasClients(run) || run.ownModelTests >= (run.heldOutImages || run.testImages)) &&
+      (usesClientSampling(run) || run.ownModelTests >= (run.heldOutImages || run.testImages)) &&
       'every model is tested on all examples',
   ),
   dropLenientlyIf(
     'splitLocalTests',
     (run) =>
-      (hasClients(run) ||
+      (usesClientSampling(run) ||
         Boolean(findUserData(run)) ||
         !(run.ownModelTests || run.quickEvaluations)) &&
       'every local model is tested on all of its test examples',
@@ -268,7 +271,7 @@ export const trainingConstraints: Constraint[] = [
   warnIf(
     'evaluateBetweenRounds',
     (run) =>
-      (hasClients(run) ||
+      (usesClientSampling(run) ||
         run.evaluateEvery % stepsPerRound(run) === 0 ||
         run.evaluateEvery < stepsPerRound(run)) &&
       'no evaluation of this run would be postponed',
@@ -276,7 +279,7 @@ export const trainingConstraints: Constraint[] = [
   warnIf('evaluateAveraged', (run) => {
     const hasCommonModel =
       run.algorithmDefinition.partners === 'everybody' &&
-      (run.evaluateBetweenRounds || run.algorithmDefinition.commonModel || hasClients(run))
+      (run.evaluateBetweenRounds || run.algorithmDefinition.commonModel || usesClientSampling(run))
     return (
       (hasCommonModel || run.workers === 1 || run.evaluateEvery === 0) &&
       'it only matters for evaluations before the last, at which the workers’ models differ'

@@ -19,7 +19,8 @@ export interface ClientSampling {
 }
 
 /** Whether a run samples clients. */
-export const hasClients = ({ clients }: Pick<ClientSampling, 'clients'>): boolean => clients > 0
+export const usesClientSampling = ({ clients }: Pick<ClientSampling, 'clients'>): boolean =>
+  clients > 0
 
 /** Returns the largest number of workers that each have a client to simulate in every round. */
 export const getMaxWorkersForClients = ({
@@ -29,7 +30,7 @@ export const getMaxWorkersForClients = ({
 /** The unit of a run's length and progress. With client sampling, each step is a whole round. */
 export type StepOrRound = 'step' | 'round'
 export const getProgressUnit = (run: Pick<ClientSampling, 'clients'>): StepOrRound =>
-  hasClients(run) ? 'round' : 'step'
+  usesClientSampling(run) ? 'round' : 'step'
 
 /** Returns the number of rounds in which each client goes through its images once, on average. */
 export const countRoundsPerEpoch = ({
@@ -52,7 +53,7 @@ export const countImagesPerStep = (
   },
   worker: number,
 ): number =>
-  hasClients(run)
+  usesClientSampling(run)
     ? countAssignedExamples(run) / countRoundsPerEpoch(run) / run.workers
     : getWorkerBatchSize(run, worker)
 

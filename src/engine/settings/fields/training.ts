@@ -9,7 +9,7 @@ import { viewCounts } from '../../data/stored-images.ts'
 import { countAssignedExamples } from '../../modalities/index.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
 import { batchSizesSchema } from '../batch-sizes.ts'
-import { type ClientSampling, countRoundsPerEpoch, hasClients } from './clients.ts'
+import { type ClientSampling, countRoundsPerEpoch, usesClientSampling } from './clients.ts'
 import type { Setting } from './setting.ts'
 
 export const MAX_STEPS = 1_000_000
@@ -40,9 +40,9 @@ export const countImagesPerWorker = (
  */
 export function countRunSteps(run: RunLengthSettings): number {
   const { epochs, steps, rounds, batchSize } = run
-  if (hasClients(run) && rounds > 0) return rounds
+  if (usesClientSampling(run) && rounds > 0) return rounds
   if (epochs === 0) return steps
-  if (hasClients(run)) return Math.max(1, Math.round(epochs * countRoundsPerEpoch(run)))
+  if (usesClientSampling(run)) return Math.max(1, Math.round(epochs * countRoundsPerEpoch(run)))
   const batchesPerEpoch = Math.floor(countImagesPerWorker(run) / batchSize)
   return Math.max(1, Math.round(epochs * batchesPerEpoch))
 }

@@ -14,7 +14,7 @@ import {
 } from './named-stages.ts'
 import { deriveTrainImagesFromIndices, deriveWorkersFromFiles } from './own-files.ts'
 import type { RecipeContext, RecipeStage } from './stage.ts'
-import { raiseVersionSwitches, suggestVersionDefaults, warnOfUnequalGroups } from './versions.ts'
+import { selectNewestBehavior, suggestVersionDefaults, warnOfUnequalGroups } from './versions.ts'
 import { suggestBatchSizesBySpeed, suggestForWorkerCount } from './workers.ts'
 
 /**
@@ -37,7 +37,7 @@ const stages: readonly RecipeStage[] = [
   suggestRecipeEvaluations,
   suggestSplitLocalTests,
   suggestVersionDefaults,
-  raiseVersionSwitches,
+  selectNewestBehavior,
   warnOfUnequalGroups,
 ]
 

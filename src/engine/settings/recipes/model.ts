@@ -17,7 +17,7 @@ import type { ModelName } from '../../models/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import type { OptimizerFamily } from '../../optimizers/types.ts'
 import { findDifferentialPrivacy } from '../../protection/privacy.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import type { SettingsLayer } from '../layers.ts'
 import type { StageInput, StageLayers } from './stage.ts'
@@ -225,7 +225,7 @@ export function suggestForModel(input: StageInput): StageLayers {
   const isWholeCifar =
     run.dataset in cifarFormats &&
     (layerValues.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES &&
-    !hasClients(run)
+    !usesClientSampling(run)
   const cifarTuning = isWholeCifar && versionRules.hasCifarTuning ? getCifarTuning(run) : {}
   const recipe = { ...modelRecipe.common, ...modelRecipe[getOptimizerFamily(run)], ...cifarTuning }
   // A named recipe also brings its model's recipe, which then overrides a configuration file.

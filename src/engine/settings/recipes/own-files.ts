@@ -7,7 +7,7 @@
 import { getOwnIndices } from '../../data/own-indices.ts'
 import { getDataTraits } from '../../modalities/data-traits.ts'
 import { findOwnGraph } from '../../topology/own-graph.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { countEpochExamples } from './epoch.ts'
 import type { StageInput, StageLayers } from './stage.ts'
@@ -15,7 +15,7 @@ import type { StageInput, StageLayers } from './stage.ts'
 /** Sets one worker for each node of the user's graph, or else for each shard of their partition. */
 export function deriveWorkersFromFiles({ run, choices }: StageInput): StageLayers {
   // With client sampling, the shards belong to clients instead of workers.
-  const shardCount = hasClients(run) ? 0 : (getOwnIndices(run)?.shards.length ?? 0)
+  const shardCount = usesClientSampling(run) ? 0 : (getOwnIndices(run)?.shards.length ?? 0)
   const workers = findOwnGraph(run)?.links.length || shardCount
   if (workers === 0 || workers > MAX_WORKERS || 'workers' in choices) return []
   return [{ origin: 'implied', values: { workers } }]

@@ -29,7 +29,7 @@ export function suggestVersionDefaults(input: StageInput): StageLayers {
  * Raises a version switch only where that makes a difference, so that other runs keep their
  * identity (`getRunIdentity`), and still open in earlier releases.
  */
-export function raiseVersionSwitches({ versionRules, run, choices }: StageInput): StageLayers {
+export function selectNewestBehavior({ versionRules, run, choices }: StageInput): StageLayers {
   if (isCompleteConfig(choices)) return []
   const foldsBatchNorm = versionRules.foldsBatchNorm && freezesBatchNorm(run)
   const balancesGroups = versionRules.balancesGroups && needsBalancedGroups(run)

@@ -11,7 +11,7 @@ import { isTimeVarying } from '../../topology/graphs.ts'
 import { getRunSpectralGap } from '../../topology/spectral-gap.ts'
 import { explainEqualBatches } from '../constraints/training.ts'
 import type { SettingNote } from '../errors.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { countRunSteps } from '../fields/training.ts'
 import { toDocumentedName } from '../paths.ts'
@@ -59,7 +59,7 @@ export function suggestForWorkerCount(input: StageInput): StageLayers {
   const recipe = findNamedRecipe(input)
   const usesGtMuon = run.algorithm.id === 'gt-muon'
   const adaptsToWorkers = recipe.adaptsToWorkers || (isImported(run) && usesGtMuon)
-  if (!adaptsToWorkers || run.workers <= TUNED_WORKERS || hasClients(run)) return []
+  if (!adaptsToWorkers || run.workers <= TUNED_WORKERS || usesClientSampling(run)) return []
 
   const { batchSize: tunedBatch, learningRate: tunedRate } = getSuggestedConfig()
   const canAffordSteps = run.workers <= MAX_WORKERS_OF_SMALL_ROOM || isShortRun(input)

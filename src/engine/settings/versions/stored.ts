@@ -13,7 +13,7 @@ import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { parseBatchSizeList } from '../batch-sizes.ts'
 import { toCheckedRun } from '../constraints/index.ts'
 import { ConfigError, createConfigIssue, type SettingNote } from '../errors.ts'
-import { hasClients } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import { differsFromDrawVersion4, needsBalancedGroups } from '../fields/data.ts'
 import { loraSettings } from '../fields/fine-tuning.ts'
 import { fieldsByName, type RunConfig } from '../fields/index.ts'
@@ -99,7 +99,7 @@ function needsVersion7(config: RunConfig): boolean {
     config.partition === 'own-indices' ||
     config.pipelineVersion > 6 ||
     hasUnseededNoise(config) ||
-    (config.compressUpdates && hasClients(config))
+    (config.compressUpdates && usesClientSampling(config))
   )
 }
 
@@ -315,7 +315,7 @@ export function getRunIdentity(config: RunConfig, tableHash?: string): SettingVa
     batchSizes: parseBatchSizeList(config).join() || 0,
     batchSizesMeasured: false,
     // Client sampling gives the same model however many workers simulate the clients.
-    workers: hasClients(config) ? 0 : config.workers,
+    workers: usesClientSampling(config) ? 0 : config.workers,
     optimizer: optimizer.id === 'sgd' ? 0 : optimizer,
     classesPerWorker: partition === 'classes' ? classesPerWorker : 0,
     // Rank 0 is not the default, so it must not be removed as off.

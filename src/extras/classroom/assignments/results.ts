@@ -11,10 +11,10 @@ import { formatRunScore, hasDiverged, listAveragedEvaluations } from '../../../a
 import { evaluationSchema, MAX_CURVE_POINTS, scoresSchema } from '../../../cluster/index.ts'
 import {
   backendNames,
-  hasClients,
   type RunConfig,
   readPastConfig,
   toStoredConfig,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import type { Method } from '../../experiments/figures/methods.ts'
 import { type AssignmentRow, findRunForRow } from './rows.ts'
@@ -109,10 +109,10 @@ async function summarizeStoredRun(run: ArchivedRun): Promise<RowResult> {
     ...(hasDiverged(run) && { diverged: true }),
     steps,
     seconds,
-    sentBytes: hasClients(run.config) ? serverBytes : sentBytes,
+    sentBytes: usesClientSampling(run.config) ? serverBytes : sentBytes,
     accuracy,
     ...(loss && { loss }),
-    shards: hasClients(run.config) ? null : run.shards,
+    shards: usesClientSampling(run.config) ? null : run.shards,
     curve: listAveragedEvaluations(metrics, run.config),
   }
 }

@@ -9,7 +9,7 @@ import type { Lesson } from '../../../app/api/lessons.ts'
 import { findStepRuns, type LessonTrial } from '../../../app/api/lessons.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { type ComparedField, hasDiverged, listDifferingFields } from '../../../app/api/records.ts'
-import { hasClients, type RunConfig } from '../../../engine/index.ts'
+import { type RunConfig, usesClientSampling } from '../../../engine/index.ts'
 import { handInTexts } from './texts.ts'
 
 export interface AssignmentRow extends LessonTrial {
@@ -61,7 +61,9 @@ export const listVaryingSettings = (
 
 /** Returns the heading of the column of sent bytes. */
 export const getSentBytesHeading = (rows: readonly Pick<AssignmentRow, 'config'>[]): string =>
-  rows.every(({ config }) => hasClients(config)) ? chartTexts.sentByClients : handInTexts.table.sent
+  rows.every(({ config }) => usesClientSampling(config))
+    ? chartTexts.sentByClients
+    : handInTexts.table.sent
 
 const countDistinctValues = ({ values }: ComparedField) =>
   new Set(values.filter((value) => value !== null)).size

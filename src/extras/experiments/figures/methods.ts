@@ -7,12 +7,12 @@ import {
   findUserData,
   getDataNouns,
   getTask,
-  hasClients,
   type RunConfig,
   readPastConfig,
   type StepOrRound,
   scores,
   speeches,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 import { formatRuleInOneLine, labelRule } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
@@ -182,7 +182,7 @@ export function getAxisLabel(axis: FigureAxisName, methods: readonly Method[]): 
 
 /** Returns the unit of progress: rounds if all methods have simulated clients. */
 export const getCommonProgressUnit = (methods: readonly Method[]): StepOrRound =>
-  methods.length > 0 && methods.every(({ config }) => config && hasClients(config))
+  methods.length > 0 && methods.every(({ config }) => config && usesClientSampling(config))
     ? 'round'
     : 'step'
 

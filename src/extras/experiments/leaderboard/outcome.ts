@@ -14,10 +14,10 @@ import {
   resolveInputFormat as dataShapeOf,
   findDifferentialPrivacy,
   findUserData,
-  hasClients,
   quoteValue,
   type RunConfig,
   readPastConfig,
+  usesClientSampling,
 } from '../../../engine/index.ts'
 
 const count = z.int().min(0)
@@ -77,7 +77,7 @@ export function listIrreproducibleSettings(config: RunConfig): ConfigIssue[] {
       'none or secure-aggregation, because noise is drawn in secret',
     ),
     ...issueIf(
-      hasClients(config),
+      usesClientSampling(config),
       'clients',
       config.clients,
       '0, because what clients would send is not really sent',

@@ -120,7 +120,7 @@ class Planner {
   ) {
     const { name, base, axes, data, imported } = file
     const found = imported
-      ? { ...data?.options.detectedValues, ...imported.found }
+      ? { ...data?.options.detectedValues, ...imported.detectedValues }
       : data?.options.detectedValues
     this.issues = new IssueCollector(name)
     this.options = {

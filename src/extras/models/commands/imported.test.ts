@@ -136,7 +136,7 @@ it('the library takes the bytes of the file, and begins with the weights that th
 })
 
 it('the command and the sweep that repeat a run name the file, and not the graph', async () => {
-  const { settings, found } = await importOnnxFile(vit, '0.5/0.25')
+  const { settings, detectedValues: found } = await importOnnxFile(vit, '0.5/0.25')
   const { config } = resolveConfig(settings, { detectedValues: found })
   expect(buildRepeatCommand({ config })).toEqual({
     words: ['simulate', '--model', 'vit.good.onnx', '--normalization=0.5/0.25'],
@@ -148,7 +148,7 @@ it('the command and the sweep that repeat a run name the file, and not the graph
 })
 
 it('--config brings the normalization of its run', async () => {
-  const { settings, found } = await importOnnxFile(vit, 'imagenet')
+  const { settings, detectedValues: found } = await importOnnxFile(vit, 'imagenet')
   const config = path.join(folder, 'config.json')
   await writeFile(
     config,

@@ -4,7 +4,7 @@
  *
  *     const imported = await importOnnx(bytes, { name: 'model.onnx' })
  *     const settings = { dataset: 'cifar10', ...imported.settings }
- *     const { config } = resolveConfig(settings, { detectedValues: imported.found })
+ *     const { config } = resolveConfig(settings, { detectedValues: imported.detectedValues })
  *     const workers = createWorkersFromModel(imported.buildInitialModel(config), config)
  */
 
@@ -40,7 +40,7 @@ export interface OnnxImport {
    * For the settings resolver: `parent` is JSON that names the file and the hash of the weights
    * from which the run begins.
    */
-  found: { parent: string }
+  detectedValues: { parent: string }
   /** All tensors, concatenated in the order of the graph and in the lab's memory layout. */
   values: Float32Array
   /**
@@ -76,7 +76,7 @@ export function parseNormalization(text = 'dataset'): LayerGraph['normalization'
 export function toOnnxImport({ graph, values, notes }: ParsedOnnxModel): OnnxImport {
   return {
     settings: { model: 'own-layers', layers: JSON.stringify(graph) },
-    found: {
+    detectedValues: {
       parent: JSON.stringify({
         from: { file: graph.file, sha256: hashWeights(values) },
       } satisfies Provenance),

@@ -37,7 +37,7 @@ async function notesOf(name: string, options?: Partial<ImportOptions>) {
 
 /** The state_dict after a few steps, and the names of the tensors that have changed. */
 async function trained(name: string, more: object = {}) {
-  const { settings, found, buildInitialModel } = await open(name)
+  const { settings, detectedValues: found, buildInitialModel } = await open(name)
   const short = {
     workers: 3,
     steps: 4,

@@ -77,7 +77,7 @@ export function addImportedWeights(launch: LaunchRequest, tab: Tab): LaunchReque
   const relay = getWeightsRelay(tab)
   const openedWeights = openedImport && {
     ...openedImport.settings,
-    ...openedImport.found,
+    ...openedImport.detectedValues,
     values: openedImport.values,
   }
   const weights = [openedWeights, relay.cachedWeights].find(

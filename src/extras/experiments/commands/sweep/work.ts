@@ -27,7 +27,6 @@ import {
   getErrorMessage,
   getMaxWorkersForClients,
   getProgressUnit,
-  hasClients,
   isImported,
   isOnGpu,
   LabError,
@@ -37,6 +36,7 @@ import {
   parseProvenance,
   type RunConfig,
   usesBackbone,
+  usesClientSampling,
 } from '../../../../engine/index.ts'
 import { createStateDictSideFile } from '../../../models/export/state-dict.ts'
 import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
@@ -169,7 +169,7 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
  * there can be a worker for each thread.
  */
 const getMaxThreads = (config: RunConfig) =>
-  hasClients(config) ? getMaxWorkersForClients(config) : config.workers
+  usesClientSampling(config) ? getMaxWorkersForClients(config) : config.workers
 
 async function renewRegularly(
   queue: SweepQueue,
@@ -198,7 +198,7 @@ async function loadImportedWorkers(
   const modelOrigin = isImported(config) && parseProvenance(config.parent)?.from
   if (!modelOrigin) return undefined
   const values =
-    imported?.found.parent === config.parent
+    imported?.detectedValues.parent === config.parent
       ? imported.values
       : await artifacts?.fetchWeights(modelOrigin.sha256)
   if (!values)
@@ -240,7 +240,7 @@ async function executeJob(
   // On a CPU, simulated clients are played by one worker for each thread, because more models would
   // not fit into the cache. A GPU trains the clients of all workers at once.
   const workers =
-    hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
+    usesClientSampling(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
   const config = { ...job.config, workers: checkpoint?.config.workers ?? workers }
   const userData = findUserData(config)
   // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it

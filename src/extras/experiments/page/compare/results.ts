@@ -14,7 +14,7 @@ import {
   runLineStyles,
 } from '../../../../app/api/records.ts'
 import { buildAveragedCurve, summarizeRun } from '../../../../cluster/index.ts'
-import { findUserData, hasClients, type RunConfig } from '../../../../engine/index.ts'
+import { findUserData, type RunConfig, usesClientSampling } from '../../../../engine/index.ts'
 import { averageOverSeeds } from '../../figures/methods.ts'
 import { computeRunKey } from '../../sweep/plan.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
@@ -133,7 +133,7 @@ export function buildPlanCurves(
  * it counts what all would send to a server.
  */
 function toBytesPerWorker(curves: SweepCurve[]): SweepCurve[] {
-  if (curves.some(({ method: { config } }) => config && hasClients(config))) return curves
+  if (curves.some(({ method: { config } }) => config && usesClientSampling(config))) return curves
   return curves.map(({ rank: rowIndex, row, method }) => {
     const workers = method.config?.workers ?? 1
     const runs = method.runs.map((run) => ({

@@ -39,10 +39,10 @@ import {
   getDataNouns,
   getPrivacyUnit,
   getTask,
-  hasClients,
   isTimeVarying,
   payloadKinds,
   type RunConfig,
+  usesClientSampling,
 } from '../../../../engine/index.ts'
 import { escapeText } from '../../figures/drawing.ts'
 import {
@@ -128,7 +128,7 @@ function listResultFacts(
   const bytesByKind = payloadKinds
     .filter((kind) => sentBytes.byKind[kind] > 0)
     .map((kind) => `${chartTexts.sentParts[kind]} ${formatBytes(sentBytes.byKind[kind])}`)
-  const isWithClients = hasClients(config)
+  const isWithClients = usesClientSampling(config)
   const facts: (readonly [string, string | null])[] = [
     [scoreLabels.averaged, formatRunScore(config, { accuracy, loss, regression }, 'averaged')],
     [
@@ -193,7 +193,7 @@ function renderClassSection(
     values: accuracies,
   }))
   const averagedColumns = averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []
-  const showsOnlyAveraged = averaged && hasClients(config)
+  const showsOnlyAveraged = averaged && usesClientSampling(config)
   const columns = showsOnlyAveraged ? averagedColumns : [...workerColumns, ...averagedColumns]
   const table = renderHeatTable(
     listClassNames(config, workers[0].accuracies.length),
@@ -208,7 +208,7 @@ function renderClassSection(
 }
 
 function renderShardSection({ shards, seats, config }: StoredRun): string {
-  if (!shards || shards.length === 0 || hasClients(config)) return ''
+  if (!shards || shards.length === 0 || usesClientSampling(config)) return ''
   const columns = shards.map((values, rank) => ({
     name: seats[rank]?.name ?? String(rank),
     values,

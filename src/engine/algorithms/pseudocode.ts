@@ -24,8 +24,8 @@ type Hyperparameters = Readonly<Record<string, unknown>>
 const symbols: Readonly<Record<string, string>> = { localSteps: 'K', resetInterval: 'H' }
 
 /** Returns an algorithm's box, without the indentation that it has in the source. */
-export function formatBox(
-  { box }: Pick<AlgorithmDefinition, 'box'>,
+export function formatPseudocode(
+  { pseudocode: box }: Pick<AlgorithmDefinition, 'pseudocode'>,
   hyperparameters: Hyperparameters,
   pull = 1,
 ): string {
@@ -43,11 +43,11 @@ export function formatBox(
  * it.
  */
 export function formatBoxAsRule(
-  definition: Pick<AlgorithmDefinition, 'box'>,
+  definition: Pick<AlgorithmDefinition, 'pseudocode'>,
   hyperparameters: Hyperparameters,
   pull = 1,
 ): string {
-  const pseudocode = formatBox(definition, hyperparameters, pull)
+  const pseudocode = formatPseudocode(definition, hyperparameters, pull)
   const assignments = Object.entries(hyperparameters).flatMap(([name, value]) => {
     const symbol = symbols[name] ?? name
     return typeof value === 'number' && new RegExp(`\\b${symbol}\\b`).test(pseudocode)
@@ -58,8 +58,8 @@ export function formatBoxAsRule(
 }
 
 /** Creates an algorithm by interpreting its box, for algorithms that have no code of their own. */
-export const createFromBox = (
-  definition: Pick<AlgorithmDefinition, 'box'>,
+export const createFromPseudocode = (
+  definition: Pick<AlgorithmDefinition, 'pseudocode'>,
   hyperparameters: Hyperparameters,
   parts: AlgorithmParts,
 ): Algorithm =>
@@ -95,7 +95,7 @@ export function buildEquations(
   const isOwnRule = 'rule' in hyperparameters
   const equations =
     definition.equations?.(hyperparameters as never) ??
-    typeset(formatBox(definition, hyperparameters, pull), {
+    typeset(formatPseudocode(definition, hyperparameters, pull), {
       typesetNumber: (name) => `\\${isOwnRule ? toOwnRuleMacroName(name) : toMacroName(name)}`,
       isWeighted: hyperparameters.weighted === true,
     })
