@@ -13,8 +13,8 @@ export {
 } from './algorithms/index.ts'
 export {
   buildEquations,
-  formatBoxAsRule,
   formatPseudocode,
+  formatPseudocodeAsRule,
   toOwnRuleMacroName,
   typesetName,
 } from './algorithms/pseudocode.ts'

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import { type Trial, type TrialState, tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
-import { compileRule, findAlgorithm, formatBoxAsRule } from '../../engine/index.ts'
+import { compileRule, findAlgorithm, formatPseudocodeAsRule } from '../../engine/index.ts'
 
 /**
  * Hyperparameters for the reference cases of algorithms whose defaults leave some code unused, by
@@ -46,7 +46,7 @@ export async function runRuleInFloat64(
 ): Promise<TrialState[]> {
   const definition = findAlgorithm(id) ?? expect.fail(id)
   const found = compileRule(
-    formatBoxAsRule(definition, definition.hyperparameters.parse(hyperparameters), pull),
+    formatPseudocodeAsRule(definition, definition.hyperparameters.parse(hyperparameters), pull),
   )
   if ('problems' in found)
     return expect.fail(`the pseudocode of ${id}: ${JSON.stringify(found.problems)}`)

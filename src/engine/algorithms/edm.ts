@@ -8,7 +8,7 @@ const hyperparameters = z.object({ beta })
 
 /**
  * Exact diffusion with momentum: D2 whose gradients are replaced by momenta. With beta = 0 it is
- * D2, and it needs the same mixing matrices. It has no code of its own: the pseudocode in `pseudocode` is
+ * D2, and it needs the same mixing matrices. It has no code of its own: its pseudocode is
  * interpreted.
  *
  * Exact diffusion with momentum (2025, arXiv 2501.19082). If the paper's momentum is a weighted

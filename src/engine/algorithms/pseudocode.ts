@@ -1,7 +1,7 @@
 /*
- * An algorithm's box is its pseudocode, named after the box in which a paper prints it. It is
- * written in the notation of `engine/rules`, so it can be typeset as equations, run in tests, and
- * edited into a user's own rule.
+ * Formats and interprets the pseudocode of algorithms. It is written in the notation of
+ * `engine/rules`, so it can be typeset as equations, run in tests, and edited into a user's own
+ * rule.
  *
  * `pull` is the share of gossip's movement that a quasi-global momentum takes up (pull.ts).
  */
@@ -20,16 +20,17 @@ export const formatStepDirection = (momentum: string, nesterov: boolean): string
 
 type Hyperparameters = Readonly<Record<string, unknown>>
 
-/** The symbols of hyperparameters whose symbol in a box is not their name. */
+/** The symbols of hyperparameters whose symbol in the pseudocode is not their name. */
 const symbols: Readonly<Record<string, string>> = { localSteps: 'K', resetInterval: 'H' }
 
-/** Returns an algorithm's box, without the indentation that it has in the source. */
+/** Returns an algorithm's pseudocode, without the indentation that it has in the source. */
 export function formatPseudocode(
-  { pseudocode: box }: Pick<AlgorithmDefinition, 'pseudocode'>,
+  definition: Pick<AlgorithmDefinition, 'pseudocode'>,
   hyperparameters: Hyperparameters,
   pull = 1,
 ): string {
-  const lines = box(hyperparameters as never, pull)
+  const lines = definition
+    .pseudocode(hyperparameters as never, pull)
     .replace(/^\n/, '')
     .split('\n')
   const indentation = Math.min(
@@ -39,10 +40,10 @@ export function formatPseudocode(
 }
 
 /**
- * Returns an algorithm's box followed by the values of its hyperparameters, as a user would type
+ * Returns an algorithm's pseudocode followed by the values of its hyperparameters, as a user would type
  * it.
  */
-export function formatBoxAsRule(
+export function formatPseudocodeAsRule(
   definition: Pick<AlgorithmDefinition, 'pseudocode'>,
   hyperparameters: Hyperparameters,
   pull = 1,
@@ -57,13 +58,13 @@ export function formatBoxAsRule(
   return assignments.length > 0 ? [pseudocode, '', ...assignments].join('\n') : pseudocode
 }
 
-/** Creates an algorithm by interpreting its box, for algorithms that have no code of their own. */
+/** Creates an algorithm by interpreting its pseudocode, for algorithms that have no code of their own. */
 export const createFromPseudocode = (
   definition: Pick<AlgorithmDefinition, 'pseudocode'>,
   hyperparameters: Hyperparameters,
   parts: AlgorithmParts,
 ): Algorithm =>
-  createRuleAlgorithm(getRuleProgram(formatBoxAsRule(definition, hyperparameters)), parts)
+  createRuleAlgorithm(getRuleProgram(formatPseudocodeAsRule(definition, hyperparameters)), parts)
 
 /**
  * Returns the name of the TeX macro for a hyperparameter, which is rendered as its symbol or its

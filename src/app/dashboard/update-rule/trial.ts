@@ -7,7 +7,7 @@ import {
   type AlgorithmConfig,
   compileRule,
   findAlgorithm,
-  formatBoxAsRule,
+  formatPseudocodeAsRule,
   mixingMatrix,
   type TopologyName,
 } from '../../../engine/index.ts'
@@ -111,7 +111,7 @@ export function toRuleText(algorithm: AlgorithmConfig, pull: number): string | n
   const { id: _, ...hyperparameters } = algorithm
   // An algorithm with hand-written equations is one that the notation cannot express.
   if (!definition || definition.equations) return null
-  const text = formatBoxAsRule(definition, hyperparameters, pull)
+  const text = formatPseudocodeAsRule(definition, hyperparameters, pull)
   // A lazily mixing algorithm uses the matrix (I + W) / 2, so each `mix(v)` becomes `(v + mix(v)) /
   // 2`.
   return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text
