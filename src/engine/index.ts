@@ -479,7 +479,7 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
 export {
-  averageWithNumbers,
+  averageWithScalars,
   beginExchange,
   type Communicator,
   type DryRounds,

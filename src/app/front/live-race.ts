@@ -1,6 +1,7 @@
 /*
  * The curves of the start page's toy *race*, in which the same workers train once alone and once
- * together with gossip. The curves come from live training in this tab, or from a recording.
+ * together with gossip. The curves come from live training in this tab, or from a recording. α is
+ * the Dirichlet parameter of the data's skew, and an *insight* holds a run's sample predictions.
  */
 
 import { useEffect, useMemo, useState } from 'react'
@@ -112,20 +113,22 @@ export function listRaceEvaluations(
   metrics: MetricsStore,
   insight?: RecordedInsight,
 ): RaceEvaluation[] {
-  const tables = metrics.listWorkers().map(({ evaluations }) => evaluations)
-  const count = Math.min(...tables.map(({ length }) => length))
+  const evaluationTables = metrics.listWorkers().map(({ evaluations }) => evaluations)
+  const count = Math.min(...evaluationTables.map(({ length }) => length))
   if (!Number.isFinite(count)) return []
   return Array.from({ length: count }, (_, row) => {
-    const step = tables[0].at(row, 'step')
+    const step = evaluationTables[0].at(row, 'step')
     const predictionsByWorker = insight?.evaluations.find(
       (evaluation) => evaluation.step === step,
     )?.said
     return {
       step,
-      accuracy: tables.reduce((sum, table) => sum + table.at(row, 'accuracy'), 0) / tables.length,
+      accuracy:
+        evaluationTables.reduce((sum, table) => sum + table.at(row, 'accuracy'), 0) /
+        evaluationTables.length,
       ...(predictionsByWorker && {
         /** For each worker, the classes that its local model predicts for the shown test images. */
-        takes: tables.map(
+        takes: evaluationTables.map(
           (_, worker) => predictionsByWorker.get(worker)?.own.strip.classes.join('') ?? '',
         ),
       }),

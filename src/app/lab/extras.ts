@@ -23,8 +23,7 @@ export interface PageExtra {
   fileTypes?: readonly FileType[]
   /**
    * Called once, before the page chooses its screen and enters its room (the group of tabs that
-   * train together).
-   * A page that is embedded in another site does not take these steps.
+   * train together). A page that is embedded in another site does neither.
    */
   beforeRoom?(): void
   /** Called once, when the page has created its `Tab`, which connects it to the room. */

@@ -38,6 +38,7 @@ export const showArea = (area: 'run' | 'views'): void => setPageState({ area })
 export const revealViews = (): void => setPageState(isNarrowScreen() ? { area: 'views' } : {})
 export const showAllControls = (showsAllControls: boolean): void =>
   setPageState({ showsAllControls })
+/** Sets what has been typed into the search. Null closes the search. */
 export const setSearch = (search: string | null): void => setPageState({ search })
 export const openSearch = (): void =>
   setPageState(({ search }) => ({ screen: 'dashboard', area: 'run', search: search ?? '' }))

@@ -83,8 +83,9 @@ function LessonCard({
   const chosenTrial = useChosenTrial(position)
   const { lesson, step: stepIndex } = position
   const step = getLessonStep(position)
+  const { tabs: offersNewTab, seen: measuredResult } = step
   const stepCount = lesson.steps.length
-  const hasPanels = useLab((state) => !isEmbedded && getShownPanels(state) !== null)
+  const showsStepPanels = useLab((state) => !isEmbedded && getShownPanels(state) !== null)
   const isIdle = useLab(({ run }) => !isActive(run))
   const isDone =
     isIdle && progress.isTriedByTrial[chosenTrial] === true && progress.nextTrial === null
@@ -129,19 +130,19 @@ function LessonCard({
           {label}
         </a>
       ))}
-      {step.tabs && <OpenTabButton />}
+      {offersNewTab && <OpenTabButton />}
       <TrialButtons position={position} chosenTrial={chosenTrial} tried={progress.isTriedByTrial} />
       {progress.skippedTrial && (
         <SkippedTrialNote position={position} skippedTrial={progress.skippedTrial} />
       )}
       <PresentToRoom position={position} />
-      {step.seen && (
+      {measuredResult && (
         <details key={stepIndex} onToggle={({ currentTarget }) => scrollIntoView(currentTarget)}>
           <summary>{lessonTexts.lessons.seen}</summary>
-          <p>{step.seen}</p>
+          <p>{measuredResult}</p>
         </details>
       )}
-      {step.diagram && !hasPanels && <TrackingDiagram />}
+      {step.diagram && !showsStepPanels && <TrackingDiagram />}
       <Slot name="lessonStep" slotProps={{ position }} />
       {stepIndex === stepCount - 1 && lesson.conclusion && (
         <LessonConclusion text={lesson.conclusion} progress={progress} />
@@ -160,17 +161,17 @@ const scrollIntoView = (element: HTMLElement | null) =>
 
 function useProgress(position: LessonPosition): LessonProgress {
   const run = useLab((state) => state.run)
-  const simulated = useLab(() => isLessonSimulated(position))
+  const isSimulated = useLab(() => isLessonSimulated(position))
   const storedRuns = useStoredRuns(({ runs }) => runs)
   const isFollowing = useLab(isFollowingHostLesson)
   return useMemo(() => {
-    const progress = computeLessonProgress(position, simulated, run, storedRuns ?? [])
+    const progress = computeLessonProgress(position, isSimulated, run, storedRuns ?? [])
     // No run is reported as missing to a follower, who cannot start runs and may have joined late.
     // Nor is any reported before the stored runs have been read.
     return isFollowing || !storedRuns
       ? { ...progress, nextTrial: null, skippedTrial: null }
       : progress
-  }, [position, simulated, run, storedRuns, isFollowing])
+  }, [position, isSimulated, run, storedRuns, isFollowing])
 }
 
 /**
@@ -313,7 +314,8 @@ function useHeadingFocus(position: LessonPosition | null) {
     if (!position) document.querySelector<HTMLElement>(`.${LESSONS_BUTTON_CLASS}`)?.focus()
     heading.current?.focus()
     heading.current?.closest('section')?.scrollIntoView({ block: isEmbedded ? 'nearest' : 'start' })
-    // On a phone, the student's own shard stands above the lesson, and stays in sight.
+    // On a phone, the student's own shard of the data is shown above the lesson, and must stay in
+    // sight.
     if (isFollowingHostLesson(useLab.getState()))
       heading.current?.closest('main')?.scrollTo({ top: 0 })
   }, [position])
@@ -424,9 +426,9 @@ const { presentation: presentationTexts } = lessonTexts
 function PresentToRoom({ position }: { position: LessonPosition }) {
   const { changePlan } = useActions()
   const canLead = useLab(canLeadLesson)
-  const isShared = useLab(({ room }) => isShownToRoom(position, room))
+  const isPresentedToRoom = useLab(({ room }) => isShownToRoom(position, room))
   const tabCount = useLab(({ room }) => room.tabs.length)
-  if (!isShared)
+  if (!isPresentedToRoom)
     return (
       canLead && (
         <Button
@@ -443,10 +445,10 @@ function PresentToRoom({ position }: { position: LessonPosition }) {
       )
     )
   const { workers } = listTrialConfigs(position.lesson, getLessonStep(position))[0]
-  const hasOtherWorkerCount = position.lesson.simulated && tabCount !== workers
+  const tabCountDiffersFromLesson = position.lesson.simulated && tabCount !== workers
   const describeWorkerCount =
     canLead && tabCount < workers ? presentationTexts.fewTabs : presentationTexts.figuresDiffer
-  const workerCountNote = hasOtherWorkerCount && describeWorkerCount(tabCount, workers)
+  const workerCountNote = tabCountDiffersFromLesson && describeWorkerCount(tabCount, workers)
   return (
     <p className="note good small" role={canLead ? 'status' : undefined}>
       {canLead ? presentationTexts.leads(tabCount) : presentationTexts.follows}{' '}

@@ -1,6 +1,7 @@
 /*
  * The layout of the page: the header, the current screen, and dialogs. Extras are optional
- * features; they add screens, and fill each `Slot`.
+ * features; they add screens, and fill each `Slot`. A `DashboardPart` is an error boundary, and the
+ * screen 'front' is the start page.
  */
 
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks'
@@ -38,6 +39,7 @@ const StartPage = lazy(() => import('../front/Front.tsx'))
 
 const Papers = lazy(() => import('../papers/Papers.tsx'))
 
+/** The results of a search other than settings, such as lessons and papers. */
 const FoundElsewhere = lazy(() => import('./FoundElsewhere.tsx'))
 
 const OwnShard = lazy(() => import('../dashboard/shards/OwnShard.tsx'))
@@ -140,7 +142,7 @@ function useSearchKeys(): void {
 }
 
 /**
- * A skip link for keyboard users, which leads past the form and its some fifty controls. It is
+ * A skip link for keyboard users, which leads past the form and its roughly fifty controls. It is
  * hidden until it has the focus.
  */
 function SkipButton() {

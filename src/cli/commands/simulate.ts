@@ -106,11 +106,11 @@ function getResumedLinkModel(
     ['--latency-ms', flags.latencyMs, latencyMs],
     ['--loss-rate', flags.lossRate, lossRate],
   ] as const
-  for (const [field, value, savedValue] of networkFlags)
+  for (const [flag, value, savedValue] of networkFlags)
     if (value !== undefined && value !== savedValue)
       throw new ConfigError([
         {
-          field,
+          field: flag,
           message: `got ${value}, but a run that is resumed keeps its settings; this one has ${savedValue ?? 'none'}`,
         },
       ])
@@ -119,7 +119,7 @@ function getResumedLinkModel(
 
 /** Trains all workers in this process. */
 export async function simulateInProcess(
-  { extras, config, shards, savedWorkers: saved, progress, recorder }: RunToTrain,
+  { extras, config, shards, savedWorkers, progress, recorder }: RunToTrain,
   { links, ...flags }: { threads?: number; links?: LinkModel },
 ): Promise<SimulationResult> {
   const { signal } = recorder
@@ -162,8 +162,9 @@ export async function simulateInProcess(
   return simulate({
     ...recorder,
     run: randomUUID(),
+    /** Each worker's shard of the user's own data, if the run has any. */
     brought: shards,
-    saved,
+    saved: savedWorkers,
     onProgress: (_, fraction) => progress.showPreparation('workers', fraction),
   })
 }

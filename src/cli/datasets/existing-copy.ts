@@ -77,24 +77,26 @@ async function findInHubCache(
  */
 async function findPythonCopy(
   dataset: PublishedDataset,
-  python: PythonVersion,
-  { current, home }: SearchRoots,
+  pythonVersion: PythonVersion,
+  { current: currentFolder, home }: SearchRoots,
 ): Promise<LocalSource | null> {
   const kerasFolders = [
     process.env.KERAS_HOME?.replace(/^~(?=$|[\\/])/, () => home),
     path.join(home, '.keras'),
   ]
   const roots = [
-    ...kerasFolders.flatMap((folder) => (folder ? path.resolve(current, folder, 'datasets') : [])),
+    ...kerasFolders.flatMap((folder) =>
+      folder ? path.resolve(currentFolder, folder, 'datasets') : [],
+    ),
     // torchvision has no default, but its tutorials say root='./data'.
-    path.join(current, 'data'),
-    path.join(current, 'data', dataset.name),
+    path.join(currentFolder, 'data'),
+    path.join(currentFolder, 'data', dataset.name),
   ]
   const listCandidates = (...names: string[]) =>
     roots.flatMap((root) => names.map((name) => path.join(root, name)))
   const sourceFlags = { isPartial: false, isOptional: true }
   // Keras names its download after the folder, and newer versions of Keras 3 add `-target`.
-  const { folder, archive } = python
+  const { folder, archive } = pythonVersion
   for (const location of listCandidates(folder, `${folder}-target/${folder}`))
     if (await isOfficialFolder(dataset, location))
       return { kind: 'folder', path: location, ...sourceFlags }

@@ -67,38 +67,38 @@ export function chooseNextMirror(
 
 /**
  * Whether to abandon the current mirror for another one.
- * @param position the byte that it sends next, which lags behind what is stored if it had to start
- * over
+ * @param position the byte that the current mirror sends next, which lags behind what is stored if
+ * it had to start over
  */
 export function shouldAbandonMirror(
-  current: Mirror,
+  currentMirror: Mirror,
   position: number,
   mirrors: readonly Mirror[],
   extent: DownloadExtent,
 ): boolean {
-  const otherSeconds = mirrors
-    .filter((other) => other !== current && !other.failure)
+  const secondsOfAlternatives = mirrors
+    .filter((other) => other !== currentMirror && !other.failure)
     .map((other) =>
       other.bytesPerSecond === undefined ? undefined : estimateRemainingSeconds(other, extent),
     )
-  return hasFasterAlternative(current, position, extent.bytes, otherSeconds)
+  return hasFasterAlternative(currentMirror, position, extent.bytes, secondsOfAlternatives)
 }
 
 /**
  * Whether any other mirror or source is worth abandoning the current mirror for.
  * @param bytes the position at which the download would be complete
- * @param otherSeconds how long each would take; undefined if that is not known
+ * @param secondsOfAlternatives how long each would take; undefined if that is not known
  */
 export function hasFasterAlternative(
-  current: Mirror,
+  currentMirror: Mirror,
   position: number,
   bytes: number,
-  otherSeconds: readonly (number | undefined)[],
+  secondsOfAlternatives: readonly (number | undefined)[],
 ): boolean {
-  const secondsLeft = (bytes - position) / (current.bytesPerSecond ?? 0)
+  const secondsLeft = (bytes - position) / (currentMirror.bytesPerSecond ?? 0)
   if (!(secondsLeft > MAX_WAIT_SECONDS)) return false
-  const mayExplore = current.hasRanges !== false || position < MAX_SHARE_AT_RISK * bytes
-  return otherSeconds.some((seconds) =>
-    seconds === undefined ? mayExplore : seconds < MAX_TIME_RATIO * secondsLeft,
+  const mayTryUnmeasured = currentMirror.hasRanges !== false || position < MAX_SHARE_AT_RISK * bytes
+  return secondsOfAlternatives.some((seconds) =>
+    seconds === undefined ? mayTryUnmeasured : seconds < MAX_TIME_RATIO * secondsLeft,
   )
 }

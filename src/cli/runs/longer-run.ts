@@ -23,24 +23,26 @@ export function applyRequestedLength(
   flags: Record<string, unknown>,
   config: RunConfig,
 ): RunConfig | null {
-  const [name, secondName] = lengthFlags.filter(
-    (name) =>
-      flags[name] !== undefined && parseFieldNumber(name, String(flags[name])) !== config[name],
+  const [lengthFlag, conflictingFlag] = lengthFlags.filter(
+    (lengthFlag) =>
+      flags[lengthFlag] !== undefined &&
+      parseFieldNumber(lengthFlag, String(flags[lengthFlag])) !== config[lengthFlag],
   )
-  if (!name) return null
+  if (!lengthFlag) return null
   const createError = (flag: string, messageEnd: string) =>
     new ConfigError([{ field: `--${flag}`, message: `got ${flags[flag]}${messageEnd}` }])
-  if (secondName) throw createError(secondName, `, but --${name} says already how long the run is`)
+  if (conflictingFlag)
+    throw createError(conflictingFlag, `, but --${lengthFlag} says already how long the run is`)
   const longerConfig = parseRunConfig({
     ...config,
     epochs: 0,
     rounds: 0,
-    [name]: parseFieldNumber(name, String(flags[name])) ?? flags[name],
+    [lengthFlag]: parseFieldNumber(lengthFlag, String(flags[lengthFlag])) ?? flags[lengthFlag],
   })
   if (longerConfig.steps >= config.steps)
     return longerConfig.steps > config.steps ? longerConfig : null
   throw createError(
-    name,
+    lengthFlag,
     `; allowed beside --resume: a total of at least the run’s ${config.steps} ${getProgressUnit(config)}s`,
   )
 }
@@ -57,6 +59,8 @@ export function adaptToLongerRun(
 ): { config: RunConfig; notes: string[] } {
   const unit = getProgressUnit(originalConfig)
   const freezeStep = countUnfrozenSteps(originalConfig)
+  // `freezeBatchNorm` is the share of the run, at its end, in which BatchNorm is frozen. If the
+  // freeze has already happened, the share is adapted so that it stays at the same step.
   const config =
     freezeStep < completedSteps
       ? { ...longerConfig, freezeBatchNorm: 1 - freezeStep / longerConfig.steps }

@@ -32,7 +32,8 @@ import type { RunSettings } from './types.ts'
 type Flags = Record<string, unknown>
 
 /**
- * Resolves the flags, and prints the notes. A resumed run keeps its settings.
+ * Turns the flags into the run's settings, and prints the notes for the user about them. A resumed
+ * run keeps its settings.
  * @throws ConfigError, LabError
  */
 export async function resolveRunSettings(
@@ -121,20 +122,20 @@ async function resolveResumedRun(
 const OFF_VALUES = ['', '0', 'false', 'none']
 
 /**
- * Returns the settings without those that have no effect in this run, or are off by default.
- * Whatever the user has chosen stays.
+ * Returns the settings without those that have no effect in this run, or are off by default (a
+ * setting with the origin `schema` has its default). Whatever the user has chosen stays.
  */
 function listEffectiveSettings({
   config,
   origins,
 }: Omit<RunSettings, 'notes'>): [path: string, value: string | boolean][] {
-  const draft = toDraft(config)
-  const { unused } = resolveDraft(draft)
-  return Object.entries(draft).filter(([path, value]) => {
+  const valuesByPath = toDraft(config)
+  const { unused: unusedPaths } = resolveDraft(valuesByPath)
+  return Object.entries(valuesByPath).filter(([path, value]) => {
     if (origins[path] === 'user' || path === 'steps') return true
     const isOff =
       OFF_VALUES.includes(String(value)) || String(settingDefinitions[path]?.offValue) === value
-    return !unused.has(path) && !(isOff && origins[path] === 'schema')
+    return !unusedPaths.has(path) && !(isOff && origins[path] === 'schema')
   })
 }
 

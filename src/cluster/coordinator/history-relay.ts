@@ -1,8 +1,8 @@
 /*
- * Sends a run's *history*, its metric events so far, to tabs that have missed them. That is a tab
- * that joins late, or any tab in a run that continues from a checkpoint. It asks the room's host,
- * or the former host if it is the host itself. The answer comes in small parts, so that no training
- * has to wait.
+ * Sends a run's *history*, its metric events so far, to tabs that have missed them: a tab that
+ * joins late, or any tab in a run that continues from a checkpoint. Such a tab asks the room's
+ * host, or the former host if it is the host itself. The answer comes in small parts, so that no
+ * training has to wait.
  */
 
 import { type MetricEvent, sortEvents } from '../../engine/index.ts'
@@ -23,7 +23,7 @@ const MAX_REQUESTS = 6
  * Largest number of events accepted. It leaves room for several answers of which only the last one
  * was complete.
  */
-const MAX_EVENTS = 30_000
+const MAX_RECEIVED_EVENTS = 30_000
 /** Significant digits of numbers that are not whole: more than any chart shows. */
 const SIGNIFICANT_DIGITS = 5
 
@@ -124,7 +124,7 @@ export class HistoryRelay {
       Object.fromEntries(fields.map((field, i) => [field, row[i]])),
     )
     const events = readEvents(status, uncheckedEvents)
-    if (!events || request.events.length > MAX_EVENTS) return false
+    if (!events || request.events.length > MAX_RECEIVED_EVENTS) return false
     request.events.push(...events)
     request.lastActivityMs = performance.now()
     if (!isLastPart) return true
@@ -187,14 +187,14 @@ const roundNumbers = (value: unknown): unknown =>
  * most 2 MB, or 0.9 MB when sent. That gives charts over 600 steps for each of three workers, or 50
  * steps for each of 40.
  */
-const MAX_STEPS = 2_000
+const MAX_STEP_EVENTS = 2_000
 const MAX_EVALUATIONS = 1_000
 const MAX_SKETCHES = 120
-const MAX_OTHERS = 500
+const MAX_OTHER_EVENTS = 500
 
 /** All measurements of a run since it began. More and more steps are left out as the run grows. */
 export class RunHistory {
-  private readonly steps = new ThinnedEvents(MAX_STEPS)
+  private readonly steps = new ThinnedEvents(MAX_STEP_EVENTS)
   private readonly evaluations = new ThinnedEvents(MAX_EVALUATIONS)
   private readonly sketches = new ThinnedEvents(MAX_SKETCHES)
   private others: MetricEvent[] = []
@@ -203,7 +203,7 @@ export class RunHistory {
     if (event.type === 'step') this.steps.add(event)
     else if (event.type === 'evaluation') this.evaluations.add(event)
     else if (event.type === 'sketch') this.sketches.add(event)
-    else if (this.others.length < MAX_OTHERS) this.others.push(event)
+    else if (this.others.length < MAX_OTHER_EVENTS) this.others.push(event)
   }
 
   /** Events of the same type and worker are in order. */

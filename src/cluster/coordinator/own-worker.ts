@@ -17,7 +17,7 @@ import {
 } from './worker-machine.ts'
 import { findWorkerNumber, predictRoster } from './workers.ts'
 
-const WORKER_KEY = 'tabswarm-worker'
+const IDENTITY_STORAGE_KEY = 'tabswarm-worker'
 
 export class OwnWorker {
   private state = initialWorkerState
@@ -48,7 +48,7 @@ export class OwnWorker {
 
   /** Which worker of which run this tab was before it was reloaded. */
   readFormerIdentity(): About['before'] {
-    return parseFormerIdentity(this.storage?.getItem(WORKER_KEY))
+    return parseFormerIdentity(this.storage?.getItem(IDENTITY_STORAGE_KEY))
   }
 
   /** Called whenever the host has changed the run in the room's plan. */
@@ -81,8 +81,8 @@ export class OwnWorker {
   }
 
   /**
-   * Adds the bytes that this worker has sent before to the order to prepare, so that a thread that
-   * joins a run under way can count on from there.
+   * Extends a `prepare` order by the number of bytes that this worker has already sent, so that a
+   * thread that joins a run under way can continue the count.
    */
   private addSentBytes(order: WorkerOrder): WorkerOrder {
     if (order.type !== 'prepare' || !order.joins) return order
@@ -95,7 +95,7 @@ export class OwnWorker {
     const worker = findWorkerNumber(status, this.room.selfId)
     if (worker < 0) return
     const identity: About['before'] = { run: status.run, worker }
-    this.storage?.setItem(WORKER_KEY, JSON.stringify(identity))
+    this.storage?.setItem(IDENTITY_STORAGE_KEY, JSON.stringify(identity))
   }
 
   /** The tabs to which this one needs a channel, now or once all invited tabs have joined. */

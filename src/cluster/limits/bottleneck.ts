@@ -32,7 +32,7 @@ export interface WorkerPace {
   rank: number
   /** Time for computing, and for writing and reading messages. */
   busyMs: number
-  /** Time for handing messages over, and for waiting for those of others. */
+  /** Time for sending messages, and for waiting for those of others. */
   exchangeMs: number
   /** Waiting time since the start, by the worker whose message came last. */
   waitedFor: readonly WaitedFor[]
@@ -164,6 +164,7 @@ export function describeBottleneck(
     slowest: `The others wait for ${worker} to finish computing, ${percent} of the time.`,
     links: `Sending takes ${percent} of the time${worker && `, mostly because the connection of ${worker} is slow`}.`,
   }[cause]
+  // This remedy is only for `isBusyWithWebRtc`.
   const remedy =
     'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
   if (!advice) return isBusyWithWebRtc ? `${diagnosis} ${remedy}` : diagnosis
@@ -259,7 +260,8 @@ async function findAdvice(
       ? [{ change: null, settings: { workers: workers.length - 1 } }]
       : []
   let advice = await findBestChange([...listTrafficChanges(pace), ...withoutSlowest])
-  for (const model of listSmallerModels(config)) advice ??= await findBestChange([model])
+  for (const smallerModelChange of listSmallerModels(config))
+    advice ??= await findBestChange([smallerModelChange])
   return advice
 }
 

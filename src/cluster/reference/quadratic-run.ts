@@ -8,7 +8,7 @@ import {
   type Algorithm,
   type AlgorithmDefinition,
   type AlgorithmParts,
-  averageWithNumbers,
+  averageWithScalars,
   type Backend,
   beginExchange,
   type Compressor,
@@ -234,7 +234,7 @@ function createWorkers(
         const scalars = Object.keys(vectors).length * run.dimension
         counter.countServerRound(scalars, scalars)
         return exchangeVectors(vectors, (arrays) =>
-          averageWithNumbers(arrays, algorithmScalars, (allArrays) =>
+          averageWithScalars(arrays, algorithmScalars, (allArrays) =>
             exchange.average(allArrays, participation?.ranks),
           ),
         )
@@ -249,7 +249,7 @@ function createWorkers(
       },
       async averageSideData(algorithmScalars) {
         if (algorithmScalars)
-          await averageWithNumbers([], algorithmScalars, (allArrays) =>
+          await averageWithScalars([], algorithmScalars, (allArrays) =>
             exchange.average(allArrays, participation?.ranks),
           )
         return 1

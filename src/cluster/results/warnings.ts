@@ -42,7 +42,7 @@ const MAX_STUCK_SKILL = 0.02
 /** The other workers count as learning if their median skill is above this. */
 const MIN_LEARNING_SKILL = 0.25
 /** With fewer test examples, a worker can look stuck by bad luck. */
-const MIN_EXAMPLES = 50
+const MIN_TEST_EXAMPLES = 50
 
 /**
  * Lists the warnings of the latest evaluation. The same fault always gets the same sentence.
@@ -64,7 +64,7 @@ export function listEvaluationWarnings(
   if (isFirstHalf || findPartnerKind(config) === 'nobody') return invariantWarnings
 
   const stuckWorkers = lastEvaluations.filter((evaluation) => {
-    if ((evaluation.examples ?? MIN_EXAMPLES) < MIN_EXAMPLES) return false
+    if ((evaluation.examples ?? MIN_TEST_EXAMPLES) < MIN_TEST_EXAMPLES) return false
     const otherSkills = lastEvaluations.filter((other) => other !== evaluation).map(computeSkill)
     return (
       computeSkill(evaluation) < MAX_STUCK_SKILL &&
@@ -86,7 +86,10 @@ function computeSkill({ balancedAccuracy, classAccuracy }: EvaluationEvent): num
   return ((balancedAccuracy ?? Number.NaN) * classCount - 1) / (classCount - 1)
 }
 
-/** Warns if the user's own indices refer to a copy of the data set that lacks the official order. */
+/**
+ * Warns if the user has partitioned the data by lists of indices, but the local copy of the data
+ * set is not in the official order.
+ */
 export function listIndexWarnings(config: RunConfig, events: readonly MetricEvent[]): string[] {
   if (config.partition !== 'own-indices') return []
   const [datasetCopy] = events.flatMap(
@@ -120,8 +123,8 @@ export function watchForWarnings(config: RunConfig): (event: MetricEvent) => str
  * Returns a key for a change of the roster. A continued run numbers its rosters from 1 again, so
  * the key includes the first sentence of the message.
  */
-export const identifyRosterChange = ({ view, message }: ViewEvent): string =>
-  `${view} ${message.split('. ')[0]}`
+export const identifyRosterChange = ({ view: rosterNumber, message }: ViewEvent): string =>
+  `${rosterNumber} ${message.split('. ')[0]}`
 
 /**
  * Returns one sentence for each time that a worker came, left or restarted, which changes a run's

@@ -17,7 +17,10 @@ import type { Cores, StartThread } from '../threads/types.ts'
 export interface DataRequest {
   config: RunConfig
   worker: number
-  /** The `identity` that the data must have, because the worker continues a checkpoint. */
+  /**
+   * If the worker continues a checkpoint: the `identity` of the examples that it trained on, which
+   * the loaded data must match.
+   */
   expectedIdentity?: WorkerState['examples']
   onProgress?(stage: string, fraction: number): void
 }
@@ -55,7 +58,9 @@ export interface DataAccess {
   /** Absent: there is only the built-in data set. */
   openDataset?: OpenDataset
   /**
-   * Resolves with the packed backbone, from wherever this program has it. @throws LabError `model`
+   * Resolves with the weight file of the pretrained backbone that embeds images, from wherever this
+   * program keeps it.
+   * @throws LabError `model`
    */
   loadBackbone?(): Promise<Uint8Array>
   sources?: readonly DataSource[]

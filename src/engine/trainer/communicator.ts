@@ -151,8 +151,8 @@ export interface VectorShape {
 }
 
 /**
- * Rounds in which workers wait for each other and count bytes as usual, but send no values
- * (shared-device.ts). They reject like `mix`.
+ * Rounds in which workers wait for each other and count bytes as usual, but send no values (see
+ * shared-device.ts). They reject like `mix`.
  */
 export interface DryRounds extends Pick<Communicator, 'rank' | 'size'> {
   /** number of the next round within the roster */
@@ -207,7 +207,7 @@ export async function beginExchange(
  * Averages an algorithm's scalars in the same round as the arrays, and replaces them by their
  * means.
  */
-export async function averageWithNumbers(
+export async function averageWithScalars(
   arrays: RoundArray[],
   scalars: Float32Array | undefined,
   average: (arrays: RoundArray[]) => Promise<void>,
@@ -260,6 +260,6 @@ export async function averageWeighted(
     arrays.forEach(({ values }) => values.forEach((value, k) => (values[k] = factor * value)))
   scale(weight)
   await communicator.average([...arrays, weightArray], ranks)
-  /** The array now holds the mean weight. */
+  /** `weightArray` now holds the mean weight. */
   scale(1 / weightArray.values[0])
 }

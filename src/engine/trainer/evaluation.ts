@@ -1,7 +1,8 @@
 /*
  * Evaluates a run: every worker tests its *local* model, and all together test the *averaged* model
  * (joint-test.ts). A model's *state* is BatchNorm's statistics, and *calibration* measures them
- * again. The *strip* is a few test images whose single predictions the dashboard shows.
+ * again. The *strip* is a few test images whose single predictions the dashboard shows. Some
+ * algorithms are tested at an *evaluation point* (`mean.point`) instead of at their parameters.
  */
 
 import type { Algorithm } from '../algorithms/types.ts'
@@ -48,7 +49,7 @@ export interface JointEvaluation {
      * its parameters, or the evaluation point if the algorithm has one; the same on every worker
      */
     parameters: Float32Array
-    /** the weights of the local and the averaged model, as files have them */
+    /** the weights of the local (`own`) and the averaged model, in the layout of model files */
     models: { own: Float32Array; averaged: Float32Array }
   } | null
 }

@@ -15,7 +15,7 @@ import { runInterruptibly } from './interruptions.ts'
 import type { JoinKind } from './trainer-options.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
-/** The index in this list is what workers send. */
+/** Workers send their join kind as its index in this list. */
 const joinKindsOnWire: readonly JoinKind[] = ['stayed', 'returned', 'new', 'recovered']
 
 /** What all workers of a new roster know after they have compared their progress. */
@@ -65,7 +65,10 @@ async function settleOnce(parts: TrainerParts): Promise<void> {
   const context = contexts.createForSettling(progress.step, averageOverStayed)
   clients?.forgetClientStates()
   await device.current.algorithm.onRosterChange(
-    /** With simulated clients, the algorithm's averages also copy from the leader. */
+    /**
+     * `makeCommon` averages with `averageOverStayed`. So with simulated clients, the algorithm's
+     * averages also copy from the leader.
+     */
     clients ? { ...context, average: context.makeCommon } : context,
   )
   progress.joinKind = 'stayed'

@@ -5,19 +5,19 @@ import { computeMean, sum } from '../base/sums.ts'
 /** The mean recall of the classes that have test examples. */
 export const computeBalancedAccuracy = (
   recalls: readonly number[],
-  support: readonly number[],
-): number => computeMean(recalls.filter((_, label) => support[label] > 0))
+  testCountsByClass: readonly number[],
+): number => computeMean(recalls.filter((_, label) => testCountsByClass[label] > 0))
 
 /**
- * The accuracy if classes were as frequent as in a shard. Null if none of its classes has test
- * examples.
+ * Returns the accuracy if the classes were as frequent as in a worker's shard of the training data.
+ * Returns null if none of the shard's classes has test examples.
  */
 export function reweightAccuracy(
   recalls: readonly number[],
-  support: readonly number[],
+  testCountsByClass: readonly number[],
   shardCounts: readonly number[],
 ): number | null {
-  const weights = recalls.map((_, label) => (support[label] > 0 ? shardCounts[label] : 0))
+  const weights = recalls.map((_, label) => (testCountsByClass[label] > 0 ? shardCounts[label] : 0))
   return sum(weights) > 0
     ? sum(recalls.map((recall, label) => recall * weights[label])) / sum(weights)
     : null

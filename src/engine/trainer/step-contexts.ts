@@ -18,7 +18,7 @@ import type { Vector } from '../base/vector.ts'
 import type { BatchGradients } from './batch-gradients.ts'
 import {
   averageWeighted,
-  averageWithNumbers,
+  averageWithScalars,
   beginExchange,
   exchangeVectors,
   tradeModelSums,
@@ -118,7 +118,7 @@ export class StepContexts {
         this.countServerTraffic(vectors, { includesSelf: true })
         const averageEqually: ArrayRound = (arrays) => options.communicator.average(arrays)
         return rounds.runOnVectors(step, vectors, (arrays) =>
-          averageWithNumbers(arrays, algorithmScalars, averageEqually),
+          averageWithScalars(arrays, algorithmScalars, averageEqually),
         )
       },
     }
@@ -191,7 +191,7 @@ export class StepContexts {
     const averageArrays: ArrayRound = (arrays) =>
       averageWeighted(communicator, arrays, weight, contributors.ranks)
     return rounds.runOnVectors(step, vectors, (arrays) =>
-      averageWithNumbers(arrays, algorithmScalars, averageArrays),
+      averageWithScalars(arrays, algorithmScalars, averageArrays),
     )
   }
 

@@ -11,6 +11,8 @@ import type { MetricEvent } from '../../engine/index.ts'
 /** TensorBoard reads the files with `tfevents` in their names, and calls a run after its folder. */
 export const TENSORBOARD_EVENT_FILE = 'events.out.tfevents.0.tabswarm'
 
+const MAX_FOLDER_NAME_LENGTH = 150
+
 /** Returns a folder name for each run. The names are valid and distinct on every file system. */
 export function nameTensorboardFolders(names: readonly string[]): string[] {
   const usedNames = new Set<string>()
@@ -19,7 +21,7 @@ export function nameTensorboardFolders(names: readonly string[]): string[] {
       name
         .replaceAll('α', 'alpha')
         .replace(/[^\w.,+-]+/g, ' ')
-        .slice(0, 150)
+        .slice(0, MAX_FOLDER_NAME_LENGTH)
         .replace(/^[. ]+|[. ]+$/g, '') || 'run'
     let folder = safeName
     for (let n = 2; usedNames.has(folder.toLowerCase()); n++) folder = `${safeName} (${n})`
@@ -115,8 +117,8 @@ function writeScalar([tag, value]: Scalar, writer: PbfWriter): void {
 }
 
 /**
- * Encodes a TFRecord: the event's length in 64 bits, the checksum of that, the event, and its
- * checksum.
+ * Encodes a TFRecord: the event's length (8 bytes), the checksum of the length (4 bytes), the
+ * event, and its checksum (4 bytes).
  */
 function encodeRecord(
   wallSeconds: number,

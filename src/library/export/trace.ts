@@ -42,34 +42,35 @@ function listStepPhases({
 export async function* generatePerfettoTrace(
   events: Iterable<MetricEvent> | AsyncIterable<MetricEvent>,
 ): AsyncGenerator<string> {
-  const trackEndUsByRank = new Map<number, number>()
+  const lastSliceEndUsByRank = new Map<number, number>()
   yield '{"traceEvents":[\n{"ph":"M","pid":1,"name":"process_name","args":{"name":"Tabswarm"}}'
   for await (const event of events) {
     if ((event.type !== 'step' && event.type !== 'evaluation') || !Number.isFinite(event.seconds))
       continue
     const { rank, step, seconds } = event
     const track = { pid: 1, tid: rank + 2 }
-    const entries: object[] = trackEndUsByRank.has(rank)
+    const entries: object[] = lastSliceEndUsByRank.has(rank)
       ? []
       : [{ ph: 'M', ...track, name: 'thread_name', args: { name: `worker ${rank}` } }]
-    const trackEndUs = trackEndUsByRank.get(rank) ?? 0
+    const lastSliceEndUs = lastSliceEndUsByRank.get(rank) ?? 0
+    // An evaluation has no measured phases, so it fills the time since the worker's last slice.
     const phasesMs: Phase[] =
       event.type === 'step'
         ? listStepPhases(event)
-        : [['evaluate', 1e3 * seconds - trackEndUs / 1e3]]
+        : [['evaluate', 1e3 * seconds - lastSliceEndUs / 1e3]]
     const phases = phasesMs
       .map(([name, ms]) => ({ name, dur: Math.round(1e3 * ms) }))
       .filter(({ dur }) => dur > 0)
     // Slices of a track must not overlap.
     let ts = Math.max(
-      trackEndUs,
+      lastSliceEndUs,
       Math.round(1e6 * seconds) - phases.reduce((sum, { dur }) => sum + dur, 0),
     )
     for (const { name, dur } of phases) {
       entries.push({ ph: 'X', ...track, name, ts, dur, args: { step } })
       ts += dur
     }
-    trackEndUsByRank.set(rank, ts)
+    lastSliceEndUsByRank.set(rank, ts)
     yield entries.map((entry) => `,\n${JSON.stringify(entry)}`).join('')
   }
   yield '\n]}\n'

@@ -75,10 +75,10 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
    */
   async beginMix(arrays: RoundArray[]): Promise<() => Promise<void>> {
     const framesAreSent = createSignal()
-    const callerIsBack = createSignal()
+    const callerWantsResult = createSignal()
     const whenSent = () => {
       framesAreSent.fire()
-      return callerIsBack.promise
+      return callerWantsResult.promise
     }
     const mixResults = this.runRound('mix', (round) => {
       const suspendingRound: Round = {
@@ -90,7 +90,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     // The round may be rejected before it has sent anything.
     await Promise.race([framesAreSent.promise, mixResults])
     return async () => {
-      callerIsBack.fire()
+      callerWantsResult.fire()
       writeResults(arrays, await mixResults)
     }
   }

@@ -157,6 +157,8 @@ export class Rounds {
       const { rank, size, runHash: run } = this
       const findMember = (distance: number) => members[(rank + distance + size) % size]
       const isSettleFrame = (frame: Frame): frame is SettleFrame => frame.type === 'settle'
+      // The maximum spreads in phases. In each, a worker hears from the ranks at the given
+      // distances.
       let maxStep = step
       for (const [phase, { distances }] of listGatherSteps(size).entries()) {
         const targets = distances.map((distance) => findMember(-distance))
@@ -240,6 +242,7 @@ export class Rounds {
         throwIfInterrupted()
         const phase = phaseCount++
         const { members, number: rosterNumber } = roster
+        // With `countedAs`, the bytes of those arrays are counted in place of what is really sent.
         const isCounted = countedAs === undefined
         this.outbox.sendEach(
           members,

@@ -50,7 +50,9 @@ export interface Stall {
  */
 export class StallDetector {
   private recentMaxRoundMs = FIRST_ROUND_MS
-  /** Time spent computing before the current round. The others have as much to do. */
+  /**
+   * Time spent computing before the current round. The other workers have about as much to compute.
+   */
   private computeMs = 0
   private beganAtMs = 0
   /** Null if no round has ended since `begin`, the start or a pause. */

@@ -21,7 +21,10 @@ export const MAX_OWNER_ABSENCE_S = 300
  */
 export const WAIT_FOR_OWNER_S = MAX_OWNER_ABSENCE_S - 30
 
-/** Returns the owner's plan, with those parts of the interim host's plan that it may change. */
+/**
+ * Returns the owner's plan (the application's part of the room's document), with those parts of the
+ * interim host's plan that an interim host may change.
+ */
 export type InterimPlanFilter = (ownerPlan: unknown, interimPlan: unknown) => unknown
 
 /** Returns whether a document shows that this claim has been revoked by the tab that had it. */

@@ -47,8 +47,9 @@ export class PeerConnection implements Connection {
     return own && theirs ? { own, theirs } : null
   }
 
+  /** Whether the other side's session description has arrived. */
   get isAnswered(): boolean {
-    // Node has an empty description if there is none yet.
+    // In Node, the description is empty instead of null until it arrives.
     return Boolean(this.dataConnection?.peerConnection?.remoteDescription?.sdp)
   }
 

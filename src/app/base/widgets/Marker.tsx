@@ -10,7 +10,8 @@ import { getWorkerColor, getWorkerShape, type MarkerShape } from '../theme.ts'
 type MarkerPoint = readonly [x: number, y: number]
 
 /**
- * Draws a worker's mark, in its shape and color, at each of these points. All marks are one path.
+ * Draws a worker's marker, in its shape and color, at each of these points. All markers are one
+ * path.
  */
 export function WorkerMarkers({
   rank,
@@ -37,7 +38,7 @@ export function WorkerMarkers({
 const origin: MarkerPoint[] = [[0, 0]]
 
 /**
- * A worker's mark within text. Screen readers skip it, because the worker's name is always beside
+ * A worker's marker within text. Screen readers skip it, because the worker's name is always beside
  * it.
  */
 export function Marker({
@@ -57,8 +58,8 @@ export function Marker({
 }
 
 /**
- * Outlines of the workers' marks, about ten units wide and centered on their starting point. They
- * are relative, so that one path can contain many.
+ * Outlines of the workers' markers, about ten units wide and centered on their starting point. They
+ * use relative SVG commands, so that one path can contain many.
  */
 const outlines: Record<MarkerShape, string> = {
   circle: 'm-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0z',

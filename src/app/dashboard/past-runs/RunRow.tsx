@@ -35,14 +35,22 @@ import { ExportItems } from './ExportItems.tsx'
 
 /** @param difference what sets the run's settings apart from those of the other listed runs */
 export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
-  const { name, endedAtMs, end, config, simulated, figures, seats: workers } = run
+  const {
+    name,
+    endedAtMs,
+    end: finalPhase,
+    config,
+    simulated,
+    figures: results,
+    seats: workers,
+  } = run
   const facts = [
     difference,
-    headerTexts.runPhase[end].toLowerCase(),
-    formatStepCount(config, figures.steps),
+    headerTexts.runPhase[finalPhase].toLowerCase(),
+    formatStepCount(config, results.steps),
   ]
   if (simulated) facts.push(pageTexts.simulated)
-  if (figures.workersChanged || workers.some(({ lost }) => lost))
+  if (results.workersChanged || workers.some(({ lost }) => lost))
     facts.push(chartTexts.runs.workersChanged)
   const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
   if (hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
@@ -64,10 +72,10 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
         {config.workers}
       </td>
       <td className="figure" data-label={pastRunTexts.storedRuns.columns.accuracy}>
-        {formatRunScore(config, figures) ?? '–'}
+        {formatRunScore(config, results) ?? '–'}
       </td>
       <td className="figure" data-label={pastRunTexts.storedRuns.columns.sent}>
-        {formatMegabytes(figures.sentBytes)}
+        {formatMegabytes(results.sentBytes)}
       </td>
       <td>
         <RunButtons run={run} />

@@ -36,10 +36,10 @@ export const AddWorker = memo(function AddWorker({
   const [showsDevices, setShowsDevices] = useState(false)
   const devicePanelId = useId()
   const title = invitesToRoom ? swarmTexts.add.invite : swarmTexts.add.title
-  const openWorker = (features: string) => {
+  const openWorker = (windowFeatures: string) => {
     // The new tab joins the room's runs, so this tab must not simulate the next one.
     setSimulated(false)
-    window.open(roomLink, '_blank', features)
+    window.open(roomLink, '_blank', windowFeatures)
   }
   return (
     <section className="add-worker" aria-label={title}>
@@ -132,7 +132,7 @@ export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
         <code>{command ?? 'node scripts/start.mjs'} --lan</code>
       </p>
     )
-  // The server names its address only if it has made its own certificate.
+  // The signaling server reports its `address` only if it has made its own certificate.
   const certificateNote =
     address === undefined ? null : texts.ownCertificate(invitation.url.hostname)
   let note = invitation.secure ? certificateNote : texts.plainHttp

@@ -76,10 +76,11 @@ export async function computeRuleDistances(
       return values.map((value) => (Math.abs(value) >= threshold ? value : 0))
     },
   })
-  const distances = states.map(({ x }) =>
+  const distances = states.map(({ x: workerModels }) =>
     Math.sqrt(
-      x.flat().reduce((sum, value, k) => sum + (value - optimum[k % DIMENSION]) ** 2, 0) /
-        WORKER_COUNT,
+      workerModels
+        .flat()
+        .reduce((sum, value, k) => sum + (value - optimum[k % DIMENSION]) ** 2, 0) / WORKER_COUNT,
     ),
   )
   const divergedIndex = distances.findIndex((distance) => !(distance <= MAX_DISTANCE))
@@ -103,15 +104,15 @@ function getMixingMatrix(topology: TopologyName, round: number): number[][] {
 /**
  * Writes an algorithm as the text of an editable rule. Returns null if the notation of rules cannot
  * express it.
- * @param pull for quasi-global momentum, the share of gossip's change to the model that is added to
- * the momentum
+ * @param gossipMomentumShare for quasi-global momentum, the share of gossip's change to the model
+ * that is added to the momentum
  */
-export function toRuleText(algorithm: AlgorithmConfig, pull: number): string | null {
+export function toRuleText(algorithm: AlgorithmConfig, gossipMomentumShare: number): string | null {
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
   // An algorithm with hand-written equations is one that the notation cannot express.
   if (!definition || definition.equations) return null
-  const text = formatPseudocodeAsRule(definition, hyperparameters, pull)
+  const text = formatPseudocodeAsRule(definition, hyperparameters, gossipMomentumShare)
   // A lazily mixing algorithm uses the matrix (I + W) / 2, so each `mix(v)` becomes `(v + mix(v)) /
   // 2`.
   return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text

@@ -40,8 +40,8 @@ function boundedList<Item extends z.ZodType>(item: Item, max: number, itemsName:
 const MAX_CONFIG_LENGTH = 4_000
 
 /**
- * Part of a RunConfig. Its fields replace whole fields of the configurations before it:
- * `algorithm`, for example, with all its hyperparameters.
+ * Part of a RunConfig. Each of its fields replaces the whole field of the layer below, such as
+ * `algorithm` with all its hyperparameters.
  */
 const partialConfigSchema = z
   .record(z.string(), z.unknown())
@@ -62,7 +62,8 @@ function measureJsonLength(config: unknown): number {
 const fieldNames = Object.keys(runConfigSchema.shape) as (keyof RunConfig)[]
 
 /**
- * Controls of the form that a lesson can show: the fields of a run, and the choice of where to run.
+ * Controls of the form that a lesson can show: the fields of a run, and `where`, the choice of
+ * where to run.
  */
 export const controlNames = ['where', ...fieldNames] as const
 export type ControlName = (typeof controlNames)[number]
@@ -143,7 +144,7 @@ export const lessonSchema = z
         `allowed: 0 to ${CONFIG_VERSION}; a newer Tabswarm has made the lesson, so update this one`,
       )
       .default(1),
-    /** its name in the address */
+    /** the lesson's name in the URL */
     id: z
       .string()
       .max(60)

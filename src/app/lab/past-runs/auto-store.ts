@@ -7,7 +7,7 @@ import { logIgnored } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { requestPersistentStorage } from '../../base/storage.ts'
-import { findCoveredStep, listLastSteps } from '../../record/past-runs/put-run.ts'
+import { findStepReportedByAll, listLastSteps } from '../../record/past-runs/put-run.ts'
 import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { findInsight, useInsight } from '../predictions/insight-store.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
@@ -33,7 +33,7 @@ export const waitUntilRunsStored = (): Promise<void> => lastWrite
  */
 export async function storeRunUnderWay(id: string, step: number): Promise<void> {
   const isDoneWaiting = ({ run, metrics }: LabState) =>
-    run?.id !== id || findCoveredStep(listLastSteps(metrics), run.config) >= step
+    run?.id !== id || findStepReportedByAll(listLastSteps(metrics), run.config) >= step
   const timeout = new AbortController()
   setTimeout(() => timeout.abort(), LATE_METRICS_TIMEOUT_MS)
   await waitForState(isDoneWaiting, timeout.signal)
@@ -63,6 +63,7 @@ export function storeRunsAutomatically(): () => void {
   /** the last run that has ended, until it is stored */
   let unstoredRun: { record: StoredRun; metrics: LabState['metrics'] } | null = null
   let storedVersion = ''
+  // `version` tells whether anything has changed since the last write.
   const storeIfChanged = () => {
     const { run, metrics, room, replay } = useLab.getState()
     if (replay || !run || metrics.isEmpty) return

@@ -7,7 +7,7 @@
 import { create } from 'zustand'
 import { getLockManager, isRunIdle } from '../../base/locks.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { findCoveredStep } from '../../record/past-runs/put-run.ts'
+import { findStepReportedByAll } from '../../record/past-runs/put-run.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
@@ -100,7 +100,9 @@ function chooseCheckpointStep(
   { config, coverage, figures }: StoredRun,
 ): number | null {
   if (checkpointSteps.length === 0) return null
-  const lastStepWithMetrics = coverage ? findCoveredStep(coverage.lastSteps, config) : figures.steps
+  const lastStepWithMetrics = coverage
+    ? findStepReportedByAll(coverage.lastSteps, config)
+    : figures.steps
   const stepsWithMetrics = checkpointSteps.filter((step) => step <= lastStepWithMetrics)
   return Math.max(...(stepsWithMetrics.length > 0 ? stepsWithMetrics : checkpointSteps))
 }

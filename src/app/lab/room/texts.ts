@@ -15,9 +15,10 @@ export const swarmTexts = {
   help: 'The workers, and who exchanges with whom. Each has some of its images, a bar for each class, and how well its model names the chosen class. That figure comes from few test images, so it jumps. A link’s width and label show the vectors that have crossed it in this run: each worker’s measured upload, divided among its receivers. Point at a link to see each direction. “Details” lists every tab with its speed and backend.',
   chosenClass: 'Class to follow',
   legend: (name: string) => `Bars are a worker’s classes, with “${name}” in red.`,
+  /** explains the numbers that are drawn on the workers */
   figures: (name: string) => `Bold numbers are its accuracy on “${name}”, in percent.`,
-  noFigures: (images: number) =>
-    `Its accuracy on that class is shown once ${images} such images are tested.`,
+  noFigures: (imageCount: number) =>
+    `Its accuracy on that class is shown once ${imageCount} such images are tested.`,
   completeHint: 'This graph is complete, so one round of gossip reaches everybody.',
   topologyOf: (label: string, workers: number) =>
     `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
@@ -62,8 +63,8 @@ export const swarmTexts = {
   waits: (share: number) => `waits ${Math.round(100 * share)} %`,
   howFast: 'How fast?',
   selfTestPassed: 'self-test passed',
-  selfTest: (gradient: number) =>
-    `Self-test passed: the GPU’s gradient differs from the CPU’s by at most ${gradient.toExponential(0)}`,
+  selfTest: (gradientError: number) =>
+    `Self-test passed: the GPU’s gradient differs from the CPU’s by at most ${gradientError.toExponential(0)}`,
   gpu: {
     why: 'Why not on the GPU?',
     open: 'Open',

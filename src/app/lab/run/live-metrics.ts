@@ -43,7 +43,10 @@ interface Snapshot {
   revision: number
 }
 
-/** The default revision, which changes with every event. */
+/**
+ * A *revision* is a number that changes whenever a component must be redrawn. This default one
+ * changes with every event.
+ */
 const countAllEvents = (metrics: MetricsStore) => metrics.receivedEventCount
 
 /**

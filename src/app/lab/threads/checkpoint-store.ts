@@ -129,15 +129,15 @@ async function* mergeSmallPieces(
   pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
 ): AsyncGenerator<Uint8Array<ArrayBuffer>> {
   let pendingPieces: Uint8Array<ArrayBuffer>[] = []
-  let bytes = 0
+  let pendingBytes = 0
   const concatenatePending = async () => new Uint8Array(await new Blob(pendingPieces).arrayBuffer())
   for await (const piece of pieces) {
     pendingPieces.push(piece)
-    bytes += piece.length
-    if (bytes < PIECE_BYTES) continue
+    pendingBytes += piece.length
+    if (pendingBytes < PIECE_BYTES) continue
     yield await concatenatePending()
     pendingPieces = []
-    bytes = 0
+    pendingBytes = 0
   }
   yield await concatenatePending()
 }

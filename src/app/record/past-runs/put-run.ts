@@ -21,7 +21,7 @@ export function listLastSteps(metrics: MetricsStore): number[] {
 }
 
 /** Returns the last step that all of the run's initial workers have reported. */
-export function findCoveredStep(lastSteps: number[], { workers }: RunConfig): number {
+export function findStepReportedByAll(lastSteps: number[], { workers }: RunConfig): number {
   return lastSteps.length < workers ? 0 : Math.min(...lastSteps.slice(0, workers))
 }
 

@@ -20,6 +20,7 @@ import { type Candidate, findWorkerNumber } from '../workers.ts'
 import type { Member, Observation } from './observation.ts'
 
 export class RoomObserver {
+  /** For each tab that was lost, a sentence that says why. */
   readonly lossReasons = new Map<PeerId, string>()
   /** The tab that is still sending the run's initial weights to this one. */
   weightsSender: PeerId | null = null
@@ -73,8 +74,11 @@ export class RoomObserver {
       const report = readReport(uncheckedValue)
       if (report?.run !== runId) continue
       const { beyond: stepPastPause, pausedAt } = report
-      const isPossible = Math.max(stepPastPause, pausedAt ?? 0) <= config.steps
-      reports.set(id, isPossible ? report : { ...report, failure: 'it reports what cannot be.' })
+      const isWithinRunLength = Math.max(stepPastPause, pausedAt ?? 0) <= config.steps
+      reports.set(
+        id,
+        isWithinRunLength ? report : { ...report, failure: 'it reports what cannot be.' },
+      )
     }
     return reports
   }

@@ -45,9 +45,9 @@ type Refusal = { refusal: string }
 
 export function createRun(request: StartRequest): { status: RunStatus } | Refusal {
   const { runId, settings, origin, requesterId, tabs } = request
-  const choice = chooseWorkers(request)
-  if ('refusal' in choice) return choice
-  const { workers } = choice
+  const workerChoice = chooseWorkers(request)
+  if ('refusal' in workerChoice) return workerChoice
+  const { workers } = workerChoice
   if (origin.type === 'checkpoint' && origin.workerCount !== workers.length) {
     const problem = `The checkpoint has ${formatWorkerCount(origin.workerCount)}, and ${workers.length} of the tabs here would train.`
     return {

@@ -77,7 +77,7 @@ export async function runMissingRows(
       useRowQueue.setState({ row: null })
     }
   } catch (error) {
-    // The reason is in the log.
+    // `runRow` has already shown the reason in the page's log.
     logIgnored('run', 'running an assignment')(error)
   } finally {
     useRowQueue.setState(IDLE_QUEUE)
@@ -97,8 +97,8 @@ export function chooseFreeRow(
   { tabs, sharedRows }: Pick<ShownRoom, 'tabs' | 'sharedRows'>,
 ): AssignmentRow | undefined {
   if (!sharedRows) return missingRows[0]
-  const takenIndices = tabs.filter((tab) => !tab.self).map((tab) => tab.row)
-  const freeRows = missingRows.filter(({ index }) => !takenIndices.includes(index))
+  const takenRowIndices = tabs.filter((tab) => !tab.self).map((tab) => tab.row)
+  const freeRows = missingRows.filter(({ index }) => !takenRowIndices.includes(index))
   const ownTabIndex = tabs.findIndex((tab) => tab.self)
   return freeRows[ownTabIndex % freeRows.length]
 }

@@ -130,11 +130,11 @@ export function CodeField({ label, hasFocus = false }: { label: string; hasFocus
  */
 export function HeaderCodeButton() {
   const isTeacher = useLab(({ room }) => isTeacherIn(room))
-  const isHidden = useCodeHidden()
+  const isCodeHidden = useCodeHidden()
   const isPupil = useLab(({ room }) => isPupilIn(room))
   if (!isTeacher) return !isPupil && <CodeButton />
   return (
-    isHidden && (
+    isCodeHidden && (
       <Button
         className="code-button"
         variant="default"

@@ -55,7 +55,7 @@ export async function joinClass(
   )
   if (problems.length > 0 || (link && !/[#&](room|secret)=/.test(link.hash)))
     return classTexts.noCode
-  // Only its own server knows who is in a room.
+  // Whether a room is occupied can be checked only on this page's own server.
   const isSameServer = !link || link.origin === location.origin
   if (isSameServer && (await isRoomOccupied(room, secret)) === false)
     return classTexts.nobodyIn(room)
@@ -106,7 +106,7 @@ export function initializeClass({
       showScreen('class')
   })
   useLab.subscribe(({ room, screen }, previous) => {
-    // Without a teacher in control, there is nobody to wait for.
+    // Pupils leave the waiting room if the room is not locked: there is no teacher to wait for.
     if (
       screen === 'class' &&
       !room.locked &&

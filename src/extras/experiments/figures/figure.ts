@@ -31,7 +31,7 @@ export interface FigureLine {
 }
 
 interface FigureAxis {
-  /** what it counts, with its unit */
+  /** the quantity on the axis, with its unit */
   label: string
   log?: boolean
 }
@@ -91,7 +91,10 @@ const buildRegularPolygon = (corners: number, rotation = 0): Point[] =>
     const angle = ((i + rotation) * 2 * Math.PI) / corners
     return [Math.sin(angle), -Math.cos(angle)]
   })
-/** Outlines of the marks: circle, square, triangle, diamond, then the same in white. */
+/**
+ * Outlines of the markers: circle, square, triangle and diamond. The next four lines get the same
+ * ones, hollow.
+ */
 const markerOutlines = [
   { outline: buildRegularPolygon(20), scale: 1 },
   { outline: buildRegularPolygon(4, 0.5), scale: 1.2 },
@@ -100,17 +103,17 @@ const markerOutlines = [
 ].map(({ outline, scale }) => outline.map(([x, y]): Point => [x * scale, y * scale]))
 
 /** Returns the style of the line with this index. */
-export function getFigureLineStyle(line: number) {
-  const color = figureColors[line % figureColors.length]
-  const outline = markerOutlines[line % markerOutlines.length]
-  const isHollow = Math.floor(line / markerOutlines.length) % 2 === 1
+export function getFigureLineStyle(lineIndex: number) {
+  const color = figureColors[lineIndex % figureColors.length]
+  const outline = markerOutlines[lineIndex % markerOutlines.length]
+  const isHollow = Math.floor(lineIndex / markerOutlines.length) % 2 === 1
   const markAt = ([x, y]: Point): Shape => ({
     kind: 'area',
     points: outline.map(([dx, dy]) => [x + MARKER_RADIUS * dx, y + MARKER_RADIUS * dy]),
     color: isHollow ? '#ffffff' : color,
     edge: color,
   })
-  return { color, dash: dashes[line % dashes.length], markAt }
+  return { color, dash: dashes[lineIndex % dashes.length], markAt }
 }
 
 /** Draws a figure. @param width in points, such as one of `figureWidths` */
@@ -140,12 +143,12 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
   ]
 
   const grid = yAxis.ticks.flatMap((tick) => {
-    const height = bottom - yAxis.toFraction(tick) * (bottom - top)
+    const tickY = bottom - yAxis.toFraction(tick) * (bottom - top)
     return [
-      createLine(GRID_COLOR, 0.5, [left, height], [right, height]),
+      createLine(GRID_COLOR, 0.5, [left, tickY], [right, tickY]),
       createText(
         formatTick(tick),
-        [left - 3, height + 0.35 * SMALL_FONT_SIZE],
+        [left - 3, tickY + 0.35 * SMALL_FONT_SIZE],
         SMALL_FONT_SIZE,
         'end',
       ),
@@ -158,7 +161,7 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
       createText(formatTick(tick), [tickX, bottom + 4 + SMALL_FONT_SIZE], SMALL_FONT_SIZE),
     ]
   })
-  const labels: Shape[] = [
+  const axesAndLabels: Shape[] = [
     createLine(AXIS_COLOR, 0.6, [left, top], [left, bottom], [right, bottom]),
     createText(x.label, [(left + right) / 2, bottom + 6 + SMALL_FONT_SIZE + FONT_SIZE], FONT_SIZE),
     {
@@ -207,7 +210,7 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     title,
     width: roundLength(width),
     height: bottom + 10 + SMALL_FONT_SIZE + FONT_SIZE,
-    shapes: [...legend.shapes, ...grid, ...xTicks, ...bands, ...labels, ...curves],
+    shapes: [...legend.shapes, ...grid, ...xTicks, ...bands, ...axesAndLabels, ...curves],
   }
 }
 
@@ -222,7 +225,7 @@ function buildAxis(
   const [min, max] = [Math.min(...values), Math.max(...values)]
   const { domain, ticks } =
     log && min < max
-      ? { domain: [min, max], ticks: logTicks(min, max) }
+      ? { domain: [min, max], ticks: listLogTicks(min, max) }
       : chooseAxisTicks({ min, max }, { log, count })
   const [low, high] = isTight && max > domain[0] ? [domain[0], max] : domain
   return {
@@ -236,7 +239,7 @@ function buildAxis(
  * Numbers between the ends of a logarithmic axis: powers of ten, with 2 and 5 between them if there
  * are few.
  */
-function logTicks(min: number, max: number): number[] {
+function listLogTicks(min: number, max: number): number[] {
   const powers = Array.from(
     { length: Math.ceil(Math.log10(max)) - Math.floor(Math.log10(min)) + 1 },
     (_, i) => Math.floor(Math.log10(min)) + i,
@@ -274,11 +277,11 @@ function layOutLegend(
       x = 0
       y += rowHeight
     }
-    const [left, top] = [x, y]
+    const [left, baselineY] = [x, y]
     x += entryWidth + LEGEND_GAP
     y += (nameRows.length - 1) * rowHeight
     const { color, dash, markAt } = getFigureLineStyle(i)
-    const middle = top - 0.33 * FONT_SIZE
+    const middle = baselineY - 0.33 * FONT_SIZE
     const sample = {
       ...createLine(color, LINE_WIDTH, [left, middle], [left + LEGEND_SAMPLE_WIDTH, middle]),
       dash,
@@ -289,7 +292,7 @@ function layOutLegend(
       ...nameRows.map((text, index) =>
         createText(
           text,
-          [left + LEGEND_SAMPLE_WIDTH + 4, top + index * rowHeight],
+          [left + LEGEND_SAMPLE_WIDTH + 4, baselineY + index * rowHeight],
           FONT_SIZE,
           'start',
         ),

@@ -227,14 +227,14 @@ function createEstimateSuite(): Command {
         'wgsl',
       ),
     )
-    .action(async ({ models, batches, json, ...step }: EstimateFlags) => {
+    .action(async ({ models, batches, json, ...stepSettings }: EstimateFlags) => {
       const rows: EstimateRow[] = []
       const registers: RegisterRow[] = []
       for (const model of models)
         for (const batch of batches) {
           reportProgress(`compiling ${model} with batches of ${batch}`)
-          rows.push(...(await estimateStep({ ...step, model, batch })))
-          registers.push(...(await measureStepRegisters({ ...step, model, batch })))
+          rows.push(...(await estimateStep({ ...stepSettings, model, batch })))
+          registers.push(...(await measureStepRegisters({ ...stepSettings, model, batch })))
         }
       if (new Set(registers.map(({ gpu }) => gpu)).size === 1)
         reportProgress(

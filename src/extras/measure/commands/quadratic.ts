@@ -80,21 +80,21 @@ export function createQuadraticCommand(): Command {
     )
     .option('--seed <number>', `seed for the large problem (default ${planeDefaults.seed})`)
     .option('--json', 'print the results as JSON on the last line')
-    .action(async ({ json, ...texts }: ExperimentText & { json?: boolean }) => {
-      const result = await runExperiment(parseExperimentFlags(texts))
+    .action(async ({ json, ...flagTexts }: ExperimentText & { json?: boolean }) => {
+      const result = await runExperiment(parseExperimentFlags(flagTexts))
       process.stdout.write(`${json ? JSON.stringify(result) : formatResultTable(result)}\n`)
     })
 }
 
 /** @throws ConfigError naming flag, value and what is allowed */
-function parseExperimentFlags(texts: ExperimentText): Experiment {
-  const { experiment, issues } = checkExperiment(texts)
+function parseExperimentFlags(flagTexts: ExperimentText): Experiment {
+  const { experiment, issues } = checkExperiment(flagTexts)
   if (!experiment)
     throw new ConfigError(
       issues.map(({ field, message }) => ({ field: getFieldFlag({ path: field }), message })),
     )
   for (const field of experimentFields) {
-    const note = explainAmbiguousNumber(field, texts[field])
+    const note = explainAmbiguousNumber(field, flagTexts[field])
     if (note) process.stderr.write(`${getFieldFlag({ path: field })}: ${note}\n`)
   }
   return experiment
@@ -115,6 +115,7 @@ async function runExperiment(experiment: Experiment): Promise<QuadraticResult> {
   return {
     schema: 'tabswarm/quadratic/1',
     experiment,
+    /** `minimizer` has one point for each worker. */
     workers: problem.minimizer.length,
     dimension: problem.start.length,
     startDistance: computeEuclideanDistance(problem.start, computeOptimum(problem)),

@@ -64,15 +64,15 @@ export function finishTableOnnx(
   layout: TableLayout,
   { model, classNames }: Record<'model' | 'classNames', string>,
 ): Uint8Array<ArrayBuffer> {
-  const { label, columns, version } = layout
+  const { label: target, columns, version } = layout
   const input = { name: 'cells', shape: [columns.length] }
-  const table = JSON.stringify(layout)
-  if (label.kind === 'category') {
+  const layoutJson = JSON.stringify(layout)
+  if (target.kind === 'category') {
     graph.addNode('Softmax', [modelOutput], { axis: -1 }, 'probabilities')
     return graph.encodeFile(
       input,
-      { name: 'probabilities', shape: [label.categories.length] },
-      { model, classNames, table },
+      { name: 'probabilities', shape: [target.categories.length] },
+      { model, classNames, table: layoutJson },
     )
   }
   // Layouts of early releases have no version. Their models predict a distribution over fixed
@@ -86,11 +86,11 @@ export function finishTableOnnx(
   graph.addNode(
     'Add',
     [
-      graph.addNode('Mul', [standardized, graph.addFloats([label.deviation], [])]),
-      graph.addFloats([label.mean], []),
+      graph.addNode('Mul', [standardized, graph.addFloats([target.deviation], [])]),
+      graph.addFloats([target.mean], []),
     ],
     {},
     'value',
   )
-  return graph.encodeFile(input, { name: 'value', shape: [1] }, { model, table })
+  return graph.encodeFile(input, { name: 'value', shape: [1] }, { model, table: layoutJson })
 }

@@ -35,8 +35,8 @@ import {
 } from './views.ts'
 
 /**
- * Returns the node's bias as a list of at most one tensor. PyTorch's default exporter writes a
- * constant of zeros for a layer without a bias.
+ * Returns the node's bias (its input 2) as a list of at most one tensor. PyTorch's default exporter
+ * writes a constant of zeros for a layer without a bias.
  */
 function readBias(context: NodeContext, channels: number): OriginalTensor[] {
   const bias = context.inputs[2]
@@ -45,6 +45,7 @@ function readBias(context: NodeContext, channels: number): OriginalTensor[] {
     : readChannelTensors(context, [2], channels)
 }
 
+/** Reads the kernel size, stride and padding of a convolution or pooling node. */
 function readWindow(context: NodeContext, kernel = context.readNumbers('kernel_shape') ?? []) {
   if (kernel.length !== 2)
     throw createImportError(`has a kernel of [${kernel.slice(0, 9)}]; allowed: two axes`)
@@ -53,8 +54,8 @@ function readWindow(context: NodeContext, kernel = context.readNumbers('kernel_s
   const pad = context.readNumbers('pads') ?? [0, 0, 0, 0]
   const autoPad = context.readChoice('auto_pad', ['NOTSET', 'VALID', 'SAME_UPPER', 'SAME_LOWER'])
   if (!autoPad.startsWith('SAME')) return { kernel, stride, pad }
-  const sides = getValueShape(context.getInput(0)).slice(2)
-  const halfPadding = sides.map(
+  const imageSides = getValueShape(context.getInput(0)).slice(2)
+  const halfPadding = imageSides.map(
     (side, k) => Math.max(0, (Math.ceil(side / stride[k]) - 1) * stride[k] + kernel[k] - side) / 2,
   )
   const smallerHalves = halfPadding.map(Math.floor)
@@ -92,8 +93,8 @@ function translateConv(context: NodeContext): Activation {
  */
 function addDense(context: NodeContext, x: Activation, weight: Parameter): Activation {
   const lastAxis = x.axes.length - 1
-  const [inputs, outputCount] = weight.shape
-  if (weight.shape.length !== 2 || inputs !== getViewShape(x)[lastAxis])
+  const [inputCount, outputCount] = weight.shape
+  if (weight.shape.length !== 2 || inputCount !== getViewShape(x)[lastAxis])
     throw createImportError(`has weights of [${weight.shape}] for [${getViewShape(x)}]`)
   const arranged = context.writer.moveInnermost(x, [lastAxis])
   const { wire } = context.addStep(arranged, {
@@ -110,14 +111,14 @@ function translatePool(
   window = readWindow(context),
 ): Activation {
   const x = context.getActivation(0)
-  const sides = getViewShape(x).slice(2)
+  const imageSides = getViewShape(x).slice(2)
   const { kernel, stride, pad } = window
   const isPadded = pad.some((amount) => amount > 0)
-  if (kind === 'mean' && !isPadded && String(kernel) === String(sides))
+  if (kind === 'mean' && !isPadded && String(kernel) === String(imageSides))
     return applyMean(context, x, [2, 3], /* keepsAxes */ true)
   // With ceil_mode there is a last window that reaches beyond the padding, if it begins inside the
   // image.
-  const extraPadding = sides.map((side, k) => {
+  const extraPadding = imageSides.map((side, k) => {
     const span = side + pad[k] + pad[k + 2] - kernel[k]
     const start = Math.ceil(span / stride[k]) * stride[k]
     return context.readNumber('ceil_mode', 0) && start < side + pad[k] ? start - span : 0
@@ -224,6 +225,10 @@ function translateMatMul(context: NodeContext): Value {
   }
 }
 
+/**
+ * Marks attention scores as having passed their softmax (`isSoftmax`), or turns an activation into
+ * probabilities.
+ */
 function translateSoftmax(context: NodeContext): Value {
   const x = context.getInput(0)
   const isOverLastAxis = (rank: number) =>
@@ -261,17 +266,17 @@ const activateAffine = (
 }
 
 /** A bound of Clip with a larger magnitude counts as absent. */
-const UNBOUNDED = 1e30
+const MAX_CLIP_BOUND = 1e30
 
 /** Translates Clip into a shifted ReLU, or with two bounds into a shifted and scaled ReLU6. */
 function translateClip(context: NodeContext): Activation {
   const low = context.readNumber('min', Number.NEGATIVE_INFINITY, 1)
   const high = context.readNumber('max', Number.POSITIVE_INFINITY, 2)
-  if (low > -UNBOUNDED && high > UNBOUNDED) {
+  if (low > -MAX_CLIP_BOUND && high > MAX_CLIP_BOUND) {
     const shiftedInput = context.applyPendingAffine({ ...context.getActivation(0), offset: -low })
     return { ...context.addStep(shiftedInput, { op: 'relu' }), offset: low }
   }
-  if (!(high > low && high - low < UNBOUNDED))
+  if (!(high > low && high - low < MAX_CLIP_BOUND))
     throw createImportError(`clips to ${low} and ${high}; allowed: two bounds, or only a lower one`)
   const factor = 6 / (high - low)
   return {

@@ -172,9 +172,9 @@ export class StepWriter {
     const arranged = this.arrange(view, [...outer, ...inner])
     const shape = this.getShape(arranged.wire)
     const hasFittingShape = shape.some(
-      (_, first) =>
-        computeProduct(shape.slice(first)) === multiplySizes(inner) &&
-        (!asOneAxis || first === shape.length - 1),
+      (_, firstAxis) =>
+        computeProduct(shape.slice(firstAxis)) === multiplySizes(inner) &&
+        (!asOneAxis || firstAxis === shape.length - 1),
     )
     if (hasFittingShape && (outer.length > 0 || !asOneAxis)) return arranged
     const flatShape =
@@ -203,7 +203,7 @@ export class StepWriter {
    * The two may differ in the size of `ownAxis`, whose place in the order is marked by 'own'.
    */
   arrangeLike(reference: View, order: (Dimension | 'own')[], other: View, ownAxis = -1): number {
-    const parts = reference.axes.map((axis, i) =>
+    const counterpartsByAxis = reference.axes.map((axis, i) =>
       i === ownAxis
         ? [other.axes[i]]
         : regroupDimensions(
@@ -212,15 +212,17 @@ export class StepWriter {
           ),
     )
     const findCounterpart = (dimension: Dimension | 'own') => {
-      if (dimension === 'own') return parts[ownAxis][0]
+      if (dimension === 'own') return counterpartsByAxis[ownAxis][0]
       const axis = reference.axes.findIndex((dimensions) => dimensions.includes(dimension))
-      return parts[axis][reference.axes[axis].indexOf(dimension)]
+      return counterpartsByAxis[axis][reference.axes[axis].indexOf(dimension)]
     }
     const otherOrder = order.flatMap(findCounterpart)
     if (otherOrder.some(isBatchDimension))
       throw createImportError('combines tensors whose batch is on different axes')
-    return this.arrange({ wire: other.wire, axes: parts.map((axis) => axis.flat()) }, otherOrder)
-      .wire
+    return this.arrange(
+      { wire: other.wire, axes: counterpartsByAxis.map((axis) => axis.flat()) },
+      otherOrder,
+    ).wire
   }
 
   /** Returns the steps on which the output depends, renumbered without gaps. */

@@ -40,13 +40,13 @@ export async function openBackbone(packedBackbone: Uint8Array, gpu?: Backend): P
   const runner = backend.runner(withBackbone(embeddingModel(), packedBackbone))
   if (gpu) await runner.prepare(EMBEDDING_BATCH_SIZE, { evaluated: 0 })
   const emptyParameters = runner.space.zeros()
-  const { input, width } = backbone
+  const { input, width: embeddingSize } = backbone
   const normalizationTable = buildNormalizationTable(input)
   return async (images, shape) => {
     const sourceBytes = countImageBytes(shape)
     const inputBytes = countImageBytes(input.imageShape)
     const count = images.length / sourceBytes
-    // A GPU always gets a full batch, because each batch size would need its own plan and
+    // A GPU always gets a full batch, because each batch size would need its own execution plan and
     // self-test.
     const batchSize = gpu ? EMBEDDING_BATCH_SIZE : count
     const bytes = new Uint8Array(batchSize * inputBytes)
@@ -55,15 +55,16 @@ export async function openBackbone(packedBackbone: Uint8Array, gpu?: Backend): P
         toBackboneInput(images.subarray(i * sourceBytes, (i + 1) * sourceBytes), shape),
         i * inputBytes,
       )
+    // Crops of all zeros leave the images as they are.
     const imageBatch = { bytes, crops: new Int8Array(3 * batchSize), table: normalizationTable }
     const values = await runner.logits(
       emptyParameters,
       { images: imageBatch, labels: new Uint8Array(batchSize) },
       'evaluation',
     )
-    const embeddings = new Uint8Array(count * width)
-    for (let offset = 0; offset < embeddings.length; offset += width)
-      embeddings.set(quantizeEmbedding(values.subarray(offset, offset + width)), offset)
+    const embeddings = new Uint8Array(count * embeddingSize)
+    for (let offset = 0; offset < embeddings.length; offset += embeddingSize)
+      embeddings.set(quantizeEmbedding(values.subarray(offset, offset + embeddingSize)), offset)
     return embeddings
   }
 }
@@ -72,6 +73,7 @@ function toBackboneInput(image: Uint8Array, shape: ImageShape): Uint8Array {
   const { imageShape } = backbone.input
   if (String(shape) === String(imageShape)) return image
   const resizedImage = new Uint8ClampedArray(resizeBicubic(image, shape, imageShape[0]))
+  // A gray image is repeated in all three color channels.
   return shape[2] === 1
     ? new Uint8Array(3 * resizedImage.length).map((_, i) => resizedImage[Math.floor(i / 3)])
     : new Uint8Array(resizedImage.buffer)

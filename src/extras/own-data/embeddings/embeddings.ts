@@ -65,7 +65,7 @@ export function openEmbedder(
   totalImages: number,
 ): { embed: EmbedAll; close(): Promise<void> } {
   const { embeddingByHash, embeddingsByArray } = caches[shouldUseGpu(run) ? 'gpu' : 'cpu']
-  let opening: Promise<Embedders> | undefined
+  let embeddersPromise: Promise<Embedders> | undefined
   const embed: EmbedAll = async (images, shape, onProgress) => {
     const cachedEmbeddings = embeddingsByArray.get(images)
     if (cachedEmbeddings) return cachedEmbeddings
@@ -74,7 +74,8 @@ export function openEmbedder(
       images.subarray(i * imageBytes, (i + 1) * imageBytes),
     )
     const hashes = imageList.map((image) => bytesToHex(sha256(image)))
-    const newImages = [
+    // Pairs of hash and image, without cached images and without duplicates.
+    const newImageEntries = [
       ...new Map(
         hashes.flatMap((hash, i) =>
           embeddingByHash.has(hash) ? [] : [[hash, imageList[i]] as const],
@@ -84,8 +85,8 @@ export function openEmbedder(
     let startedCount = 0
     let doneCount = 0
     const embedRemainingBatches = async (embedBatch: Embed) => {
-      while (startedCount < newImages.length) {
-        const batch = newImages.slice(startedCount, startedCount + EMBEDDING_BATCH_SIZE)
+      while (startedCount < newImageEntries.length) {
+        const batch = newImageEntries.slice(startedCount, startedCount + EMBEDDING_BATCH_SIZE)
         startedCount += batch.length
         await yieldToMessages()
         run.signal?.throwIfAborted()
@@ -96,13 +97,13 @@ export function openEmbedder(
             embeddings.subarray(i * backbone.width, (i + 1) * backbone.width),
           )
         doneCount += batch.length
-        onProgress?.(doneCount / newImages.length)
+        onProgress?.(doneCount / newImageEntries.length)
       }
     }
-    if (newImages.length > 0) {
+    if (newImageEntries.length > 0) {
       onProgress?.(0)
-      opening ??= openEmbedders(run, dataAccess, totalImages)
-      await Promise.all((await opening).instances.map(embedRemainingBatches))
+      embeddersPromise ??= openEmbedders(run, dataAccess, totalImages)
+      await Promise.all((await embeddersPromise).instances.map(embedRemainingBatches))
     }
     const embeddings = new Uint8Array(hashes.length * backbone.width)
     for (const [i, hash] of hashes.entries())
@@ -111,7 +112,7 @@ export function openEmbedder(
     return embeddings
   }
   // A failure to open the backbone is ignored here, because `embed` has already reported it.
-  return { embed, close: async () => (await opening?.catch(() => null))?.end() }
+  return { embed, close: async () => (await embeddersPromise?.catch(() => null))?.end() }
 }
 
 const shouldUseGpu = ({ config, backend }: EmbeddingRun) =>

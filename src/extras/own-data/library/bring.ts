@@ -1,5 +1,6 @@
 /*
  * Connects the data that a program passes to the library with the room that its tab has joined.
+ * `updateAbout` publishes facts about this tab to the other tabs of the room.
  */
 
 import { isActive, type Tab } from '../../../cluster/index.ts'
@@ -53,8 +54,8 @@ export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
 }
 
 /**
- * Returns the warnings about a tab's table. They need the layout, which the room agrees on before a
- * run.
+ * Returns the warnings about a tab's table. They need the table's layout (how its columns become
+ * features), which the room agrees on before a run.
  */
 export const auditOwnData = (
   tab: Tab,

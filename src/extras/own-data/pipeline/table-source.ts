@@ -47,21 +47,21 @@ interface Options {
 /** @throws LabError `dataset` if nothing can be learned from them */
 export function createTableSource(
   allTables: readonly Table[],
-  choice: ColumnChoice,
+  columnChoice: ColumnChoice,
   options: Options = {},
 ): TableSource {
   const {
     match,
-    members: memberTables,
+    members: participatingTables,
     layout: agreedLayout,
-  } = agreeOnLayoutLocally(allTables, choice)
+  } = agreeOnLayoutLocally(allTables, columnChoice)
   const {
     areOwned = allTables.length > 1,
     getRowOwners,
     layout = agreedLayout,
     optionNames,
   } = options
-  const tables = memberTables.map((table) => selectLabeledRows(table, layout.label))
+  const tables = participatingTables.map((table) => selectLabeledRows(table, layout.label))
   const smallTableNames = tables.filter(({ rows }) => rows < MIN_EXAMPLES).map(({ name }) => name)
   if (smallTableNames.length > 0)
     throw new LabError(
@@ -69,25 +69,25 @@ export function createTableSource(
       `${formatNameList(smallTableNames)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
   const unlabeledCount =
-    sum(memberTables.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
-  const reason = isRegressionLayout(layout)
+    sum(participatingTables.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
+  const unlabeledReason = isRegressionLayout(layout)
     ? 'is missing'
     : `is missing, or a class that no table has ${MIN_ROWS_PER_CATEGORY} times`
   const notes = [
     ...match.exclusionNotes.map((sentence) => `${sentence} So it does not take part.`),
     ...(unlabeledCount > 0
       ? [
-          `Left out ${formatCountWithNoun(unlabeledCount, 'row')} whose ${layout.label.name} ${reason}.`,
+          `Left out ${formatCountWithNoun(unlabeledCount, 'row')} whose ${layout.label.name} ${unlabeledReason}.`,
         ]
       : []),
     ...describeUnusedColumns(match, layout, options.ownerColumn),
     ...auditSpellings(
-      memberTables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
+      participatingTables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
       layout,
     ),
-    ...memberTables.flatMap((table) =>
+    ...participatingTables.flatMap((table) =>
       auditTable(table, layout, optionNames).map((note) =>
-        memberTables.length > 1 ? `${table.name}: ${note}` : note,
+        participatingTables.length > 1 ? `${table.name}: ${note}` : note,
       ),
     ),
   ]
@@ -105,6 +105,7 @@ export function createTableSource(
     notes,
     ownerCount,
     minRows: Math.min(...tables.map(({ rows }) => rows)),
+    // The masks of secure aggregation need WebCrypto.
     canMask: globalThis.crypto.subtle !== undefined,
     load: ({ partition, workers }) => ({
       parts: tables.map((table) => encodeTable(table, layout)),
@@ -152,10 +153,10 @@ export function describeTables({ layout: { label, columns }, tables }: TableSour
   ]
 }
 
-const MAX_LISTED = 30
+const MAX_LISTED_NAMES = 30
 
 const joinNames = (names: readonly string[], separator = ', ') =>
-  `${names.slice(0, MAX_LISTED).join(separator)}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
+  `${names.slice(0, MAX_LISTED_NAMES).join(separator)}${names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''}`
 
 /**
  * Computes the layout of local tables, with the same result as tabs that have one each.
@@ -163,21 +164,21 @@ const joinNames = (names: readonly string[], separator = ', ') =>
  */
 export function agreeOnLayoutLocally(
   tables: readonly Table[],
-  choice: ColumnChoice,
+  columnChoice: ColumnChoice,
 ): { match: TableMatch; layout: TableLayout; members: Table[] } {
   const match = matchTables(
     tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
-    choice,
+    columnChoice,
   )
   const { selection, problem } = match
   if (!selection) throw new LabError('dataset', String(problem))
-  const memberTables = match.members.map((position) => tables[position])
+  const participatingTables = match.members.map((position) => tables[position])
   return {
     match,
-    members: memberTables,
+    members: participatingTables,
     layout: buildTableLayout(
       selection,
-      addTableSums(memberTables.map((table) => computeTableSums(table, selection))),
+      addTableSums(participatingTables.map((table) => computeTableSums(table, selection))),
     ),
   }
 }

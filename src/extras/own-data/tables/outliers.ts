@@ -77,10 +77,11 @@ export function findSentinel(values: Float64Array): number | undefined {
     const [low, high] = [otherValues[0], otherValues[otherValues.length - 1]]
     const gap = Math.max(low - extreme, extreme - high)
     if (low === high) return false
+    // The pattern matches numbers that consist of nines, such as 99, -999 or 99.9.
     const isCommonSentinel =
       /^-?9{2,}(?:\.9+)?$/.test(String(extreme)) || extreme === -1 || extreme === -9
-    const isOnlyNegative = extreme < 0 && low >= 0 && high > 2
-    if (isCommonSentinel) return isOnlyNegative || 2 * gap > high - low
+    const isSoleNegativeValue = extreme < 0 && low >= 0 && high > 2
+    if (isCommonSentinel) return isSoleNegativeValue || 2 * gap > high - low
     // Other values count only in a column of many distinct values. Unless the value is 0, it also
     // needs a wider gap to the rest.
     const hasManyValues = new Set(otherValues).size > 5

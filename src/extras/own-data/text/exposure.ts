@@ -35,9 +35,10 @@ export function measureExposure(
     const sum = weights.reduce((a, b) => a + b)
     return Array.from(digitTokens, (digit) => weights[digit] / sum)
   }
+  const { positions: contextLength } = model
   let firstDigitProbabilities: number[] = []
   // Only as much of the prefix is fed as leaves room for the code in the model's context.
-  for (const token of tokenize(prefix).slice(code.length - model.positions))
+  for (const token of tokenize(prefix).slice(code.length - contextLength))
     firstDigitProbabilities = feedToken(token)
   const prefixLength = decoder.tokenCount
 
@@ -50,8 +51,9 @@ export function measureExposure(
   }
 
   /**
-   * Counts the codes that are likelier than the canary's, among those that share `depth` digits. No
-   * code is likelier than its first digits, so most branches are pruned early.
+   * Counts the codes that are likelier than the canary's, among those that begin with the `depth`
+   * digits fed so far. A code is never likelier than its first digits, so most branches are pruned
+   * early.
    */
   const countLikelierCodes = (
     depth: number,
@@ -61,6 +63,7 @@ export function measureExposure(
     digitProbabilities.reduce((sum, digitProbability, digit) => {
       if (!(branchProbability * digitProbability > codeProbability)) return sum
       if (depth === codeDigits.length - 1) return sum + 1
+      /** Rewinds the decoder to the start of this branch. */
       decoder.tokenCount = prefixLength + depth
       return (
         sum +

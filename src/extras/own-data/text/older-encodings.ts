@@ -12,12 +12,12 @@ const MAX_UNLIKELY_SHARE = 0.05
  * Signs of a wrong encoding: a capital inside a word, a symbol between two letters, or a control
  * character. Only letters that have a case count, because symbols do stand between Chinese ones.
  */
-const UNLIKELY_CHARACTER =
+const UNLIKELY_CHARACTER_PATTERN =
   /(?<=\p{Ll})\p{Lu}(?=\p{Ll})|(?<=[\p{Lu}\p{Ll}])[^\p{L}\p{M}\p{N}\p{Z}\p{ASCII}’‘´…–—·\xad](?=[\p{Lu}\p{Ll}])|[\x80-\x9f]|[ªº](?=\p{L})/gu
-const WESTERN = 'windows-1252'
+const WESTERN_ENCODING = 'windows-1252'
 /** The Windows code pages that have the letters of an ISO encoding, and a few more. */
 const WINDOWS_SUPERSETS: Partial<Record<string, string>> = {
-  'ISO-8859-1': WESTERN,
+  'ISO-8859-1': WESTERN_ENCODING,
   'ISO-8859-7': 'windows-1253',
   'ISO-8859-8': 'windows-1255',
 }
@@ -55,8 +55,9 @@ export async function guessLegacyEncoding(
     (languageEncoding &&
       decodeIfPlausible(languageEncoding, decode)?.match(/[a-z]?\P{ASCII}+[a-z]?/giu)) ||
     []
-  const nativeWords = nonAsciiWords.filter((word) => !/[a-z\ufffd]/i.test(word))
-  if (languageEncoding && 2 * nativeWords.length > nonAsciiWords.length) return languageEncoding
+  const wordsWithoutLatin = nonAsciiWords.filter((word) => !/[a-z\ufffd]/i.test(word))
+  if (languageEncoding && 2 * wordsWithoutLatin.length > nonAsciiWords.length)
+    return languageEncoding
   const { analyse } = await import('chardet')
   const guesses = analyse(lines).map(({ name, confidence }) => ({
     encoding: WINDOWS_SUPERSETS[name] ?? name,
@@ -70,10 +71,10 @@ export async function guessLegacyEncoding(
   const guess =
     topGuesses.length === 1
       ? topGuesses[0]
-      : topGuesses.find(({ encoding }) => encoding === WESTERN)
+      : topGuesses.find(({ encoding }) => encoding === WESTERN_ENCODING)
   const text = guess && decodeIfPlausible(guess.encoding, decode)
   if (!guess || text === null) return null
-  return text === decodeIfPlausible(WESTERN, decode) ? WESTERN : guess.encoding
+  return text === decodeIfPlausible(WESTERN_ENCODING, decode) ? WESTERN_ENCODING : guess.encoding
 }
 
 /** Returns the decoded text, or null if decoding fails or gives too many unlikely characters. */
@@ -85,7 +86,7 @@ function decodeIfPlausible(encoding: string, decode: (encoding: string) => strin
     return null
   }
   const nonAsciiCount = text.match(/\P{ASCII}/gu)?.length ?? 0
-  return (text.match(UNLIKELY_CHARACTER)?.length ?? 0) <= MAX_UNLIKELY_SHARE * nonAsciiCount
+  return (text.match(UNLIKELY_CHARACTER_PATTERN)?.length ?? 0) <= MAX_UNLIKELY_SHARE * nonAsciiCount
     ? text
     : null
 }

@@ -47,10 +47,10 @@ export const hasTextExtension = (path: string): boolean => /\.(?:txt|md)$/i.test
 /** Number of bytes at the beginning of a file that show what it is. */
 const START_BYTES = 4_096
 /** How RTF, PDF, HTML, XML and older documents of Word begin. */
-const FORMATTED_SIGNATURE =
+const FORMATTED_START_PATTERN =
   /^\s*(?:\{\\rtf|%PDF-|\xd0\xcf.\xe0|<(?:!doctype|html|head|body|\?xml)\b)/i
 /** Entries that mark a ZIP file as a document of Word, LibreOffice or Pages, or as an e-book. */
-const DOCUMENT_ENTRY =
+const DOCUMENT_ENTRY_PATTERN =
   /\[Content_Types\]\.xml|word\/|docProps\/|mimetypeapplication\/|Index\/Document\.iwa/
 
 const readFileStart = async (file: Blob) =>
@@ -62,8 +62,9 @@ export async function detectFileFormat(file: Blob): Promise<'ZIP' | 'formatted' 
   const start = String.fromCharCode(...(await readFileStart(file)))
     .replace(/^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '')
     .replaceAll('\0', '')
-  if (start.startsWith('PK\x03\x04')) return DOCUMENT_ENTRY.test(start) ? 'formatted' : 'ZIP'
-  return FORMATTED_SIGNATURE.test(start) ? 'formatted' : null
+  if (start.startsWith('PK\x03\x04'))
+    return DOCUMENT_ENTRY_PATTERN.test(start) ? 'formatted' : 'ZIP'
+  return FORMATTED_START_PATTERN.test(start) ? 'formatted' : null
 }
 
 /**
@@ -93,6 +94,7 @@ async function openPlainText(file: Blob): Promise<OpenedText | TextRejection> {
     }
     return isEmpty ? 'empty' : { guessedEncoding: null, readChunks: () => streamTrimmedText(file) }
   } catch (error) {
+    // A TextError means that the file is not Unicode, so its encoding is guessed below.
     if (!(error instanceof TextError)) throw error
   }
   const lines = await readNonAsciiLines(file)

@@ -44,6 +44,7 @@ const stepOverrides: Partial<LessonInput['steps'][number]>[] = [
   },
 ]
 
+/** The lesson on the data set Shapes-10. Its edition on CIFAR-10 is derived from it below. */
 const shapesEdition: LessonInput = {
   ...gradientTrackingLesson,
   id: 'gradient-tracking',

@@ -107,13 +107,13 @@ export const LineChartCard = memo(function LineChartCard({
   // The legend lists only aggregate lines, because the workers have their own legend below the
   // charts. A single line needs no legend, because the title names it.
   const legendCandidates = footer ? [] : lines
-  const legendLines =
+  const aggregateLegendLines =
     hasCurrentData && legendCandidates.length > 1
       ? legendCandidates.filter(({ rank }) => rank === null)
       : []
   const legend = hasAnyData && (
     <span className="plot-tools">
-      <LineLegend lines={legendLines} />
+      <LineLegend lines={aggregateLegendLines} />
       {zoomOutButton}
       <ActionIcon
         variant="subtle"
@@ -156,7 +156,7 @@ export const LineChartCard = memo(function LineChartCard({
         <span className="plot-tools">
           <LineLegend
             lines={[
-              ...(lines.length > MAX_LEGEND_LINES ? legendLines : legendCandidates),
+              ...(lines.length > MAX_LEGEND_LINES ? aggregateLegendLines : legendCandidates),
               ...earlierLines.map(({ id, name, lineStyle }) => ({
                 ...lineStyle,
                 key: id,

@@ -1,5 +1,6 @@
 /*
  * Composes the layers of a plot inside its axes. The screen and exported SVG files both use it.
+ * `earlierLines` are the curves of earlier runs, and `freezes` mark where BatchNorm freezes.
  */
 
 import type { ReactNode } from 'react'

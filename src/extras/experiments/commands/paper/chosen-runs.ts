@@ -85,13 +85,14 @@ export class SeedCounts {
     comparisonResults: readonly ComparisonResult[],
     table: readonly { settings: Settings }[],
   ): boolean {
-    const undecidedRows = comparisonResults
+    // A comparison subtracts the results of its `minus` rows from those of its `plus` rows.
+    const undecidedRowSelectors = comparisonResults
       .filter(({ verdict }) => verdict === 'not decided')
       .flatMap(({ comparison: { plus, minus } }) => [...plus, ...minus])
     const rowsToExtend = table.filter(
       ({ settings }) =>
         this.getCount(settings) < this.maxCount &&
-        undecidedRows.some((selector) => matchesRow(settings, selector)),
+        undecidedRowSelectors.some((selector) => matchesRow(settings, selector)),
     )
     // Runs are compared seed by seed, so the settings of a comparison need equally many.
     const count = Math.min(
@@ -121,14 +122,14 @@ export function planSelectedRuns(
   const knownSeeds = new Set(results.map(({ settings }) => settings.seed))
   const seedCount = Math.max(seeds.maxCount, knownSeeds.size)
   const { rows } = planClaim(claim, scale, 1)
-  const rowsOfResults = results.map((run) =>
+  const rowKeysOfResults = results.map((run) =>
     JSON.stringify(findRunRow(run.settings, rows)?.settings),
   )
   return planClaim(claim, scale, seedCount, (settings) => {
-    const row = JSON.stringify(settings)
+    const rowKey = JSON.stringify(settings)
     return Math.max(
       matchesFilter(settings, rowFilter) ? seeds.getCount(settings) : 0,
-      rowsOfResults.filter((other) => other === row).length,
+      rowKeysOfResults.filter((other) => other === rowKey).length,
     )
   })
 }

@@ -1,7 +1,7 @@
 /*
  * The queue of a sweep's runs, in a PostgreSQL database that several machines can share. A machine
  * holds a lease on the runs that it takes, and renews it while it works. When a lease expires, the
- * runs return to the queue.
+ * runs return to the queue; a run's `losses` counts how often. A *job* is a run in the queue.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -69,14 +69,14 @@ const CLOSE_TIMEOUT_MS = 5_000
 /**
  * A run whose machine was lost this often fails, because it is probably what crashes the machines.
  */
-const MAX_LOSSES = 20
+const MAX_MACHINE_LOSSES = 20
 
 /*
  * pg-boss manages the queue. These tables hold the rest: machines, each with a lease that it renews
  * while it works; the progress of runs; and their files. The lock is for machines that start at the
  * same moment, so that only one creates the tables.
  */
-const CREATE_TABLES = `
+const CREATE_TABLES_SQL = `
   begin;
   select pg_advisory_xact_lock(7462519);
   create schema if not exists tabswarm;
@@ -120,7 +120,7 @@ export class SweepQueue {
     boss.on('error', logIgnored('sweep', 'the job queue'))
     await boss.start()
     await boss.createQueue(QUEUE_NAME)
-    await database.query(CREATE_TABLES)
+    await database.query(CREATE_TABLES_SQL)
     if (alone) await database.query(`update tabswarm.machine set lease = '-infinity'`)
     const queue = new SweepQueue(database, boss, threads, leaseSeconds)
     await queue.renewLease(new Map())
@@ -223,7 +223,7 @@ export class SweepQueue {
     )
     await query(`delete from tabswarm.machine where lease < now() - interval '1 hour'`)
     for (const { id, losses } of lostRuns)
-      if (losses <= MAX_LOSSES) await this.requeue(id, query)
+      if (losses <= MAX_MACHINE_LOSSES) await this.requeue(id, query)
       else {
         const outcome: RunOutcome = {
           status: 'failed',

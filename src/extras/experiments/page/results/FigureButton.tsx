@@ -34,14 +34,14 @@ const texts = {
     keyof typeof figureWidths,
     string
   >,
-  onlyFirstLines: (drawnMethods: number, all: number) =>
-    `The first ${drawnMethods} of ${all} lines, because more could not be told apart.`,
+  onlyFirstLines: (drawnCount: number, totalCount: number) =>
+    `The first ${drawnCount} of ${totalCount} lines, because more could not be told apart.`,
   missingGlyphs:
     'The PDF has a question mark for each letter that its font lacks. The SVG has them all.',
   caption: 'Caption',
   copy: 'Copy caption',
   copied: 'Copied',
-  failed: (why: string) => `The PDF could not be written: ${why}`,
+  failed: (reason: string) => `The PDF could not be written: ${reason}`,
 } as const
 
 interface Props {
@@ -90,7 +90,7 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
   const [width, setWidth] = useState<Width>('column')
   const [problem, setProblem] = useState<string | null>(null)
   const drawnMethods = methods.slice(0, MAX_FIGURE_LINES)
-  const axes = adaptAxisNames(texts.axes, getCommonProgressUnit(drawnMethods))
+  const axisLabels = adaptAxisNames(texts.axes, getCommonProgressUnit(drawnMethods))
   const { figure, caption, note } = buildMethodFigure(drawnMethods, axis)
   const drawing = drawFigure(figure, figureWidths[width])
   const svg = renderSvg(drawing)
@@ -114,7 +114,7 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
           label={texts.axis}
           data={(Object.keys(figureAxes) as FigureAxisName[]).map((value) => ({
             value,
-            label: axes[value],
+            label: axisLabels[value],
           }))}
           value={axis}
           onChange={({ currentTarget }) => setAxis(currentTarget.value as FigureAxisName)}

@@ -207,13 +207,16 @@ function applyJaxLayer(
       if (layer.mask !== 'none' || layer.temperature) break
       const [batchSize, tokens, columns] = x.shape
       const width = columns / 3
-      const size = width / layer.heads
-      // [3, N, heads, tokens, size]
+      const headSize = width / layer.heads
+      // [3, N, heads, tokens, headSize]
       const [q, k, v] = np.transpose(
-        x.reshape([batchSize, tokens, 3, layer.heads, size]),
+        x.reshape([batchSize, tokens, 3, layer.heads, headSize]),
         [2, 0, 3, 1, 4],
       )
-      const weights = nn.softmax(np.matmul(q.mul(1 / Math.sqrt(size)), np.matrixTranspose(k)), -1)
+      const weights = nn.softmax(
+        np.matmul(q.mul(1 / Math.sqrt(headSize)), np.matrixTranspose(k)),
+        -1,
+      )
       return np.transpose(np.matmul(weights, v), [0, 2, 1, 3]).reshape([batchSize, tokens, width])
     }
     case 'first-token':

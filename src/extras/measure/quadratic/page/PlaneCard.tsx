@@ -1,6 +1,7 @@
 /*
  * Draws the paths of the algorithms on the two-dimensional quadratic problem, over the contour
- * lines of the global objective. k is the number of entries that top-k sparsification keeps.
+ * lines of the global objective. k is the number of entries that top-k sparsification keeps. The
+ * view `whole` shows the whole paths, and `near` only their second halves.
  */
 
 import { Group } from '@mantine/core'
@@ -101,15 +102,15 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
       </clipPath>
       <g transform={`translate(${LEFT_MARGIN} 0)`}>
         <g clipPath={`url(#${clipId})`}>
-          {computeContourAxes(problem, frame).map(([a, b], i) => (
+          {computeContourAxes(problem, frame).map(([radiusX, radiusY], i) => (
             <ellipse
               // biome-ignore lint/suspicious/noArrayIndexKey: contours have no other identity
               key={i}
               className="contour"
               cx={cx}
               cy={cy}
-              rx={a * pixelsPerUnit}
-              ry={b * pixelsPerUnit}
+              rx={radiusX * pixelsPerUnit}
+              ry={radiusY * pixelsPerUnit}
             />
           ))}
           {/* The first algorithms in the list settle nearest to the optimum, so they are drawn on top. */}

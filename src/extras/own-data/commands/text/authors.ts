@@ -30,9 +30,9 @@ import { listFiles } from '../images/list-files.ts'
 export const TEXT_LOCATION_HELP =
   'a text file, or a folder or ZIP file with a .txt or .md file, or a subfolder, for each author'
 /** The limit for all files together. Training takes about three times as much memory. */
-const MAX_BYTES = 2_000_000_000
+const MAX_TOTAL_BYTES = 2_000_000_000
 /** Files that must be unpacked. For all but ZIP files, the user has to do that. */
-const ARCHIVE = /\.(?:zip|tar|t?gz|tar\.\w+|7z|rar)$/i
+const ARCHIVE_NAME_PATTERN = /\.(?:zip|tar|t?gz|tar\.\w+|7z|rar)$/i
 /** Reading more than this takes long enough to show progress. */
 const MIN_BYTES_FOR_PROGRESS = 50_000_000
 
@@ -74,8 +74,8 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
     (sum, { path, size }) => sum + (isOneFile || hasTextExtension(path) ? size : 0),
     0,
   )
-  if (totalBytes > MAX_BYTES) {
-    const [actualSize, maxSize] = [totalBytes, MAX_BYTES].map(
+  if (totalBytes > MAX_TOTAL_BYTES) {
+    const [actualSize, maxSize] = [totalBytes, MAX_TOTAL_BYTES].map(
       (bytes) => `${Math.ceil(bytes / 1e6).toLocaleString('en-US')} MB`,
     )
     throw new LabError(
@@ -86,6 +86,7 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
   const progress = totalBytes > MIN_BYTES_FOR_PROGRESS ? createProgressLine('texts') : null
   const leftOut: LeftOutText[] = []
   const guessedEncodings: { file: string; encoding: string }[] = []
+  // An author's `write` takes the next chunk of text, and returns the passages that it completes.
   const authors = new Map<string, Author & { write: ReturnType<typeof createPassageSplitter> }>()
   /** Everyone who has a text or a document, even an unusable one. */
   const allAuthorNames = new Set<string>()
@@ -184,7 +185,10 @@ async function listTextSources(
     open: () => openAsBlob(file),
   })
   if ((await stat(location)).isFile()) {
-    if (ARCHIVE.test(location) || (await detectFileFormat(await openAsBlob(location))) === 'ZIP')
+    if (
+      ARCHIVE_NAME_PATTERN.test(location) ||
+      (await detectFileFormat(await openAsBlob(location))) === 'ZIP'
+    )
       return { sources: await listZipEntries(location), isOneFile: false }
     return { sources: [await toSource(path.basename(location), location)], isOneFile: true }
   }

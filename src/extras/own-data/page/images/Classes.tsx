@@ -173,6 +173,7 @@ function FolderDropZone() {
       if (typeof folderResult === 'string') return addToLog('warning', folderResult)
       for (const { key, name, pictures } of folderResult.classes) {
         const classKey = key ?? createClassKey(useLab.getState().room.classes, name)
+        // A folder's class has no key if the room lacks it. `nameClass` then adds it.
         if (key === null) await nameClass(classKey, name)
         addOwnImages(classKey, pictures)
       }
@@ -193,6 +194,7 @@ function FolderDropZone() {
       setProgress(null)
     }
   }
+  // Imports the files that were dropped on another screen.
   useEffect(() => {
     if (pendingDroppedFiles.length > 0)
       void importFolder(pendingDroppedFiles.splice(0)).catch(logIgnored('data', 'adding images'))
@@ -221,6 +223,9 @@ function FolderDropZone() {
   )
 }
 
+/**
+ * Reads the packed data set files among the dropped ones or, if there are none, the image files.
+ */
 async function readFolder(
   droppedFiles: File[],
   onProgress: (doneCount: number, total: number) => void,
@@ -236,10 +241,16 @@ async function readFolder(
 }
 
 async function addFilesToClass(files: readonly File[], key: string): Promise<void> {
-  const { pictures, leftOut, sideFiles, truncatedFiles, notes } = await readDroppedImages(files)
+  const {
+    pictures,
+    leftOut,
+    sideFiles: labelFiles,
+    truncatedFiles,
+    notes,
+  } = await readDroppedImages(files)
   for (const note of notes) addToLog('warning', note)
   logLeftOutFiles(
-    [...leftOut, ...sideFiles.map(({ file }) => ({ file, reason: 'no image' as const }))],
+    [...leftOut, ...labelFiles.map(({ file }) => ({ file, reason: 'no image' as const }))],
     truncatedFiles,
   )
   addOwnImages(

@@ -220,19 +220,20 @@ function LiveCamera({ shape, onImage }: { shape: ImageShape; onImage(image: Uint
 interface PredictionListProps {
   models: TaughtModels
   predictions: ModelPredictions | null
+  /** progress of training the model on this tab's images alone, from 0 to 1; null unless running */
   aloneProgress: number | null
   /** whether the predictions follow the camera, and so change too fast for a screen reader */
   isLive: boolean
 }
 
 function PredictionList({
-  models: { together: togetherModel, own: localWeights, alone: soloWeights },
+  models: { together: togetherModel, own: ownWeights, alone: aloneWeights },
   predictions,
   aloneProgress,
   isLive,
 }: PredictionListProps) {
   const { classNames } = togetherModel
-  const hasSoloModel = soloWeights !== null || aloneProgress !== null
+  const hasAloneModel = aloneWeights !== null || aloneProgress !== null
   const findTopClass = (probabilities: Float32Array | null | undefined) =>
     probabilities && classNames[probabilities.indexOf(Math.max(...probabilities))]
   const [togetherClass, aloneClass] = [
@@ -242,16 +243,16 @@ function PredictionList({
   return (
     <div className="answers">
       <Prediction
-        title={hasSoloModel || localWeights ? words.together : words.yourModel}
+        title={hasAloneModel || ownWeights ? words.together : words.yourModel}
         classNames={classNames}
         probabilities={predictions?.together}
         isMain
       />
-      {localWeights && (
+      {ownWeights && (
         <Prediction title={words.own} classNames={classNames} probabilities={predictions?.own} />
       )}
-      {hasSoloModel &&
-        (soloWeights ? (
+      {hasAloneModel &&
+        (aloneWeights ? (
           <Prediction
             title={words.alone}
             classNames={classNames}

@@ -44,7 +44,7 @@ export function useCamera(): Camera {
         stream = await openCamera(requestedCamera.id)
         if (isCleanedUp || !video.current) return close()
         const [track] = stream.getVideoTracks()
-        // The camera was unplugged, but there may be another one.
+        // A track ends when its camera is unplugged. The empty id then asks for any other camera.
         track.onended = () => requestCamera({ id: '' })
         video.current.srcObject = stream
         await video.current.play()

@@ -1,6 +1,7 @@
 /*
  * The results on the screen "Learn from a table": the score of the model that was trained together,
- * compared with models trained on each table alone, and the importance of the columns.
+ * compared with models trained on each table alone, and the importance of the columns. The findings
+ * have the scores for each of the tables' `owners`, and for `all` of them pooled.
  */
 
 import { Group, Progress, Stack } from '@mantine/core'
@@ -134,9 +135,9 @@ function OwnerScoreTable({
       <table>
         <thead>
           <tr>
-            {Object.values(words.columnHeaders).map((head) => (
-              <th key={head} scope="col">
-                {head}
+            {Object.values(words.columnHeaders).map((header) => (
+              <th key={header} scope="col">
+                {header}
               </th>
             ))}
           </tr>

@@ -5,7 +5,7 @@
 
 import type { Claim, Sweep } from '../claim.ts'
 
-const base: Sweep['base'] = {
+const baseSettings: Sweep['base'] = {
   dataset: 'cifar10',
   model: 'cnn-niid',
   trainImages: 50_000,
@@ -20,13 +20,13 @@ const base: Sweep['base'] = {
   evaluateEvery: 10,
 }
 
-const withMomentum: Sweep['base'] = { ...base, learningRate: 0.01 }
-const momentum = { optimizer: { id: 'momentum', beta1: 0.9 } }
+const withMomentum: Sweep['base'] = { ...baseSettings, learningRate: 0.01 }
+const momentumOptimizer = { optimizer: { id: 'momentum', beta1: 0.9 } }
 /**
  * SCAFFOLD and FedNova have no momentum here, so they need ten times the learning rate for steps of
  * the same length.
  */
-const withoutMomentum: Sweep['base'] = { ...base, learningRate: 0.1 }
+const withoutMomentum: Sweep['base'] = { ...baseSettings, learningRate: 0.1 }
 
 const partitionAxes: Sweep['axes'][] = [
   { partition: ['dirichlet-uneven', 'iid'] },
@@ -37,11 +37,11 @@ const partitionAxes: Sweep['axes'][] = [
  * Accuracies in per cent: FedAvg's in Table 3 of the paper (Li et al. 2022), and Flower's
  * repetition (baselines/niid_bench in adap/flower).
  */
-const published: [
+const publishedAccuracies: [
   title: string,
   row: Record<string, string | number>,
   paper: number,
-  repeated: Record<string, number>,
+  flower: Record<string, number>,
 ][] = [
   [
     'IID',
@@ -74,7 +74,12 @@ const published: [
     { fedavg: 10, scaffold: 10, fedprox: 11.6, fednova: 10 },
   ],
 ]
-const titles = { fedavg: 'FedAvg', fedprox: 'FedProx', scaffold: 'SCAFFOLD', fednova: 'FedNova' }
+const algorithmTitles = {
+  fedavg: 'FedAvg',
+  fedprox: 'FedProx',
+  scaffold: 'SCAFFOLD',
+  fednova: 'FedNova',
+}
 
 export const niidBench: Claim = {
   name: 'niid-bench',
@@ -84,11 +89,11 @@ export const niidBench: Claim = {
     full: [
       ...partitionAxes.map((axes) => ({
         base: withMomentum,
-        axes: { ...axes, algorithm: 'fedavg', ...momentum },
+        axes: { ...axes, algorithm: 'fedavg', ...momentumOptimizer },
       })),
       ...partitionAxes.map((axes) => ({
         base: withMomentum,
-        axes: { ...axes, algorithm: { id: 'fedprox', proximalMu: 0.01 }, ...momentum },
+        axes: { ...axes, algorithm: { id: 'fedprox', proximalMu: 0.01 }, ...momentumOptimizer },
       })),
       ...partitionAxes.map((axes) => ({
         base: withoutMomentum,
@@ -98,8 +103,8 @@ export const niidBench: Claim = {
   },
   comparisons: [],
   benchmark: {
-    rows: Object.entries(titles).flatMap(([algorithm, title]) =>
-      published.map(([partitionTitle, row, paper, flower]) => ({
+    rows: Object.entries(algorithmTitles).flatMap(([algorithm, title]) =>
+      publishedAccuracies.map(([partitionTitle, row, paper, flower]) => ({
         title: `${title}, ${partitionTitle}`,
         row: { ...row, algorithm },
         accuracy: `${algorithm === 'fedavg' ? `${paper} %, ` : ''}Flower ${flower[algorithm]} %`,

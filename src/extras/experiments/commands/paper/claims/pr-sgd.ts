@@ -7,8 +7,8 @@
 import type { Claim, SpeedupTest, Sweep } from '../claim.ts'
 
 const EVALUATIONS_PER_RUN = 32
-/** Algorithm 1 averages after this many steps, unless a row says otherwise. */
-const DEFAULT_INTERVAL = 4
+/** The paper's Algorithm 1 averages after this many steps, unless a row sets another interval. */
+const DEFAULT_AVERAGING_INTERVAL = 4
 
 /** What all runs with one model have in common. */
 interface Task {
@@ -33,6 +33,7 @@ interface Series {
   partition: 'iid' | 'dirichlet'
 }
 
+/** One combination of settings in the sweep. */
 interface Row {
   task: Task
   series: Series
@@ -100,6 +101,7 @@ const varyInterval = (series: Series, stepCounts: Record<number, number>): Row[]
 
 const iidStepsByWorkers = { 2: 3_840, 4: 2_048, 8: 1_280, 16: 768 }
 
+/** The rows for each scale of the experiment, which says how much computing time it takes. */
 const rowsByScale = {
   minutes: varyWorkers(shapesTask, iid, { 1: 3_072, 2: 1_792, 4: 1_024, 8: 640 }),
   night: [
@@ -113,7 +115,7 @@ const rowsByScale = {
   full: varyWorkers(resnet56InFull, iid, { 1: 65_536, 2: 32_768, 4: 16_384, 8: 12_288 }),
 }
 
-const getInterval = ({ series, interval = DEFAULT_INTERVAL }: Row) =>
+const getInterval = ({ series, interval = DEFAULT_AVERAGING_INTERVAL }: Row) =>
   series.algorithm === 'pr-sgd-m' ? interval : 1
 
 function identifyRow(row: Row) {
@@ -136,6 +138,7 @@ function listLearningRates({ task, workers }: Row): number[] {
 function toSweep(row: Row): Sweep {
   const { task, series, steps } = row
   return {
+    // The version of the default settings.
     defaults: 9,
     base: {
       ...(series.partition === 'dirichlet' && { alpha: 0.1 }),
