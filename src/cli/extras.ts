@@ -14,6 +14,10 @@ type Flags = Record<string, unknown>
 /** An example for the help: a command line without the program's name, and what it does. */
 export type CommandExample = readonly [line: string, effect: string]
 
+/**
+ * The extras by what they extend: the commands, the sources of data, and the room (a group of tabs
+ * that train together).
+ */
 export interface Extras {
   commands: readonly CommandExtra[]
   data: readonly DataSource[]
@@ -74,7 +78,10 @@ export interface UserDataFiles {
 /** A model that was imported from a file, such as ONNX, and from which a run begins. */
 export interface ImportedModelFile {
   settings: SettingValues
-  /** The settings that record from which file the run begins, for the resolver's option `detectedValues`. */
+  /**
+   * The settings that record from which file the run begins. They are passed to `resolveConfig` as
+   * `detectedValues`.
+   */
   detectedValues: SettingValues
   /** Returns the model, with its weights, from which a run with this configuration begins. */
   buildInitialModel(config: RunConfig): TrainedModel

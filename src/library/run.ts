@@ -9,8 +9,8 @@ import type { RunEvent } from './tabswarm.d.ts'
 /**
  * Starts the work, and returns its handle. Events are buffered only while a `for await` loop reads
  * them.
- * @param work must reject with the signal's reason when that aborts, which also happens if a loop
- * is left early
+ * @param work must reject with the signal's reason when the signal aborts, which also happens if a
+ * loop is left early
  */
 export function createRunHandle<Result>(
   work: (emit: (event: RunEvent) => void, signal: AbortSignal) => Promise<Result>,

@@ -1,6 +1,6 @@
 /*
- * The texts of the start page: its toy race, its main job (the CIFAR-10 run), and the line about
- * the device.
+ * The texts of the start page: its toy race between workers that learn alone and together, its main
+ * job (the CIFAR-10 run), and the line about the device.
  */
 
 import { formatCount } from '../base/format.ts'
@@ -10,7 +10,7 @@ const MAX_NAMED_CLASSES = 3
 
 const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
 
-/** Two shapes of Shapes-10 are named in the plural. */
+/** Two classes of Shapes-10, the built-in data set of drawn shapes, are named in the plural. */
 const isPluralName = (shape: string) => shape === 'rows' || shape === 'columns'
 
 /** These texts are kept short, so that the start page can be read in a few seconds. */
@@ -54,10 +54,10 @@ export const mainJobTexts = {
   percent: formatWholePercent,
   megabytes: (bytes: number) => `${formatCount(bytes / 1e6)} MB`,
   notMeasured: 'not measured',
-  measuredWith: (length: string, workers: number, alpha: number) =>
-    `Measured in the ${length} run with ${workers} workers at α = ${alpha}. The upload is per worker.`,
-  measuredAtOtherAlpha: (length: string, workers: number, alpha: number) =>
-    `Accuracy was measured only at α = ${alpha}. The upload is that of one of ${workers} workers in the ${length} run.`,
+  measuredWith: (lengthName: string, workers: number, alpha: number) =>
+    `Measured in the ${lengthName} run with ${workers} workers at α = ${alpha}. The upload is per worker.`,
+  measuredAtOtherAlpha: (lengthName: string, workers: number, alpha: number) =>
+    `Accuracy was measured only at α = ${alpha}. The upload is that of one of ${workers} workers in the ${lengthName} run.`,
   paper: 'Paper',
   relatedPaper: 'Related paper',
   recording: 'Watch a recording',
@@ -67,7 +67,7 @@ export const mainJobTexts = {
   expected: (accuracy: number, otherWorkers: number | null) =>
     `about ${formatWholePercent(accuracy)} accuracy${otherWorkers === null ? '' : ` with ${otherWorkers} workers`}`,
   unknownAccuracy: 'accuracy not measured',
-  timing: (length: string) => `${length}: timing this device…`,
+  timing: (lengthName: string) => `${lengthName}: timing this device…`,
   train: (tabs: number, workers: number) =>
     tabs > 1 ? `Train in ${tabs} tabs` : `Train ${workers} workers here`,
   waiting: 'Waiting for the data. Cancel',

@@ -57,10 +57,15 @@ export interface Race {
 
 export type RacesByDataset = Record<'cifar10' | 'shapes10', Race>
 
+/**
+ * The findings by paper: parallel restarted SGD with momentum, the unified momentum paradigm (D-SUM
+ * and GT-DSUM), and global momentum compression.
+ */
 export interface Findings {
   'pr-sgd': {
     verdict: string
     byWorkers: SpeedupSeries[]
+    /** the speedup against `period` */
     byInterval: SpeedupSeries[]
     races: RacesByDataset
   }

@@ -27,6 +27,7 @@ import { createProgressLine } from '../system/progress.ts'
 
 interface DatasetsOptions {
   from?: string
+  /** Accepts files with any number of images, and other data sets in the same format. */
   part?: boolean
   skipChecksum?: boolean
   force?: boolean

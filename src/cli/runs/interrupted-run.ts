@@ -44,12 +44,12 @@ export async function readInterruptedRun(
   resumePath: string,
   flags: ResumeFlags = {},
 ): Promise<InterruptedRun> {
-  const entry = await stat(resumePath).catch(() => null)
-  if (!entry)
+  const pathStats = await stat(resumePath).catch(() => null)
+  if (!pathStats)
     throw new ResultsError(
       `--resume got ${JSON.stringify(resumePath)}, which does not exist; expected the folder of a run`,
     )
-  if (entry.isDirectory())
+  if (pathStats.isDirectory())
     return { folder: resumePath, checkpoint: await readRunFolder(resumePath, flags) }
   const checkpoint = await readCheckpointFile(resumePath)
   // A checkpoint from a run's folder holds only the length of metrics.jsonl, instead of the
@@ -78,6 +78,7 @@ async function readRunFolder(folder: string, flags: ResumeFlags): Promise<Opened
       throw new ResultsError(`the run in ${folder} still goes on, in another process`)
   }
   const checkpoint = await readFolderCheckpoint(folder)
+  // A finished run can continue only if it has a checkpoint, and the flags ask for a longer run.
   if (status === 'finished' && !(checkpoint && applyRequestedLength(flags, checkpoint.config)))
     throw new ResultsError(await explainFinishedRun(folder, summary, flags, checkpoint !== null))
   if (checkpoint) return checkpoint

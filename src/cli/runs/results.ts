@@ -138,6 +138,7 @@ class ResultsFolder {
     private readonly warn: (text: string) => void,
   ) {
     const { facts } = summary
+    // A run that is extended beyond its original length (`isLonger`) gets a new folder.
     const existingFolder = resumedRun?.isLonger ? null : resumedRun?.folder
     this.path =
       existingFolder ??
@@ -146,6 +147,7 @@ class ResultsFolder {
         : createUniqueFolder(path.join(destination.root, createRunFolderName(facts.config))))
     const metricsFile = path.join(this.path, METRICS_FILE)
     for (const event of resumedRun?.checkpoint.events ?? []) summary.add(event)
+    // A checkpoint in a run's folder stores the length that the metrics file had at that time.
     const checkpointMetricsBytes = resumedRun?.checkpoint.metrics
     this.hasCheckpoint = Boolean(existingFolder)
     if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
@@ -164,8 +166,11 @@ class ResultsFolder {
     writeFileSync(path.join(this.path, 'config.json'), configJson, { flush: true })
     for (const [name, content] of Object.entries(destination.files ?? {}))
       writeFileSync(path.join(this.path, name), content)
-    const parent = parseProvenance(facts.config.parent)?.from?.file
-    const header = formatJsonLine({ ...createMetricHeader(facts), ...(parent && { from: parent }) })
+    const parentModelFile = parseProvenance(facts.config.parent)?.from?.file
+    const header = formatJsonLine({
+      ...createMetricHeader(facts),
+      ...(parentModelFile && { from: parentModelFile }),
+    })
     // A file from the dashboard keeps its header, which has more facts, unless the length has
     // changed. Otherwise, a new header is written, and the copy skips the first line.
     let isSkippingHeader = !resumedRun || Boolean(resumedRun.isLonger)
@@ -308,11 +313,11 @@ class ResultsFolder {
   }
 
   private async writeWorkerTable(): Promise<void> {
-    const results = await readRunEvaluations(path.join(this.path, METRICS_FILE))
-    if (results.length > 0)
+    const evaluations = await readRunEvaluations(path.join(this.path, METRICS_FILE))
+    if (evaluations.length > 0)
       await writeFileAtomically(
         path.join(this.path, WORKERS_FILE),
-        formatCsv(buildWorkerTable(this.summary.facts.config, results)),
+        formatCsv(buildWorkerTable(this.summary.facts.config, evaluations)),
       )
   }
 
@@ -385,9 +390,9 @@ export async function readRunEvaluations(metricsFile: string): Promise<WorkerEva
     const {
       classAccuracy: _,
       averagedClassAccuracy: __,
-      ...results
+      ...evaluation
     }: EvaluationEvent = JSON.parse(line)
-    evaluations.push(results)
+    evaluations.push(evaluation)
   }
   return evaluations
 }
@@ -433,7 +438,7 @@ export interface RunRecorder {
   loadCheckpoint(): Promise<SavedWorkers | null>
   /** Whether the run should also take a checkpoint at its end. */
   savesEnd: boolean
-  /** Receives a worker's live data, of which this keeps the models of the last evaluation. */
+  /** Receives what a worker sends for display. Only the models of the last evaluation are kept. */
   onInsight(insight: Insight): void
   /** Writes the summary and the models at once, for a run whose attachments take a while. */
   onEnd(summary: RunSummary): Promise<void>
@@ -450,7 +455,7 @@ export interface RecordedRun {
 /**
  * Runs `train` and writes its results while it goes on. If the run fails, the results so far are
  * kept, and the user is told where.
- * @param options.from the interrupted run that this one continues
+ * @param options.resumedRun the interrupted run that this one continues
  * @param options.dataFlags what a command that continues this run needs to find its data
  * @throws ResultsError when nothing more can be written; otherwise whatever the run throws
  */
@@ -476,7 +481,7 @@ export async function recordRun<Result extends RecordedRun>(
     : null
   const weightsByFileName = new Map<string, Float32Array>()
   const writeFailure = new AbortController()
-  let results = null as ResultsFolder | null
+  let resultsFolder = null as ResultsFolder | null
   async function writeResults({ summary, attachments }: RecordedRun): Promise<void> {
     writeFailure.signal.throwIfAborted()
     const files = [...weightsByFileName].flatMap(([name, weights]) => {
@@ -491,7 +496,7 @@ export async function recordRun<Result extends RecordedRun>(
         ...Object.entries(destination.createModelSideFiles?.(name, trainedModel) ?? {}),
       ]
     })
-    await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
+    await resultsFolder?.end(summary, { ...attachments, ...Object.fromEntries(files) })
     weightsByFileName.clear()
   }
   try {
@@ -506,7 +511,7 @@ export async function recordRun<Result extends RecordedRun>(
         /** A resumed run keeps its id, unless it is made longer. */
         summary.facts.run =
           (!resumedRun?.isLonger && resumedRun?.checkpoint.run) || summary.facts.run
-        results = new ResultsFolder(
+        resultsFolder = new ResultsFolder(
           destination,
           resumedRun,
           summary,
@@ -515,43 +520,43 @@ export async function recordRun<Result extends RecordedRun>(
         )
       },
       onEvent(event) {
-        results?.add(event)
+        resultsFolder?.add(event)
         progress.handleEvent(event)
       },
-      onSave: async (workers) => results?.writeCheckpoint(workers, links),
-      loadCheckpoint: async () => results?.loadCheckpoint() ?? null,
+      onSave: async (workers) => resultsFolder?.writeCheckpoint(workers, links),
+      loadCheckpoint: async () => resultsFolder?.loadCheckpoint() ?? null,
       savesEnd: 'root' in destination,
       onInsight(insight) {
-        if (insight.type !== 'models' || !results) return
+        if (insight.type !== 'models' || !resultsFolder) return
         if (insight.rank === 0 || !weightsByFileName.has(MODEL_FILE))
           weightsByFileName.set(MODEL_FILE, insight.averaged)
-        if (isPersonalized(results.summary.facts.config))
+        if (isPersonalized(resultsFolder.summary.facts.config))
           weightsByFileName.set(`model-worker-${insight.rank}.safetensors`, insight.own)
       },
       signal: AbortSignal.any([signal, writeFailure.signal]),
     })
     await writeResults({ summary, attachments })
-    if (results) destination.onWritten?.(results.path)
-    progress.finish(`results in ${results?.path}`)
-    if (results?.hasCheckpoint && summary.status === 'stopped')
+    if (resultsFolder) destination.onWritten?.(resultsFolder.path)
+    progress.finish(`results in ${resultsFolder?.path}`)
+    if (resultsFolder?.hasCheckpoint && summary.status === 'stopped')
       progress.finish(
         [
-          `to go on: ${terminalCommand} ${getRunCommandName(summary)} --resume ${quoteShellWord(results.path)}`,
+          `to go on: ${terminalCommand} ${getRunCommandName(summary)} --resume ${quoteShellWord(resultsFolder.path)}`,
           ...dataFlags,
         ].join(' '),
       )
     return summary
   } catch (error) {
-    if (results) {
+    if (resultsFolder) {
       // This fails on a full disk, where the last complete summary stays.
-      await results
-        .end(results.summary.build('failed'))
+      await resultsFolder
+        .end(resultsFolder.summary.build('failed'))
         .catch(logIgnored('storage', 'writing the summary of a failed run'))
-      progress.finish(`failed; what there was until then is in ${results.path}`)
+      progress.finish(`failed; what there was until then is in ${resultsFolder.path}`)
     }
     throw error
   } finally {
-    results?.close()
+    resultsFolder?.close()
   }
 }
 

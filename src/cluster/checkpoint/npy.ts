@@ -28,14 +28,14 @@ export function readNpyHeader(file: Uint8Array): NpyHeader | null {
   const start = isVersion1 ? 10 + lowLength : 12 + lowLength + 65_536 * highLength
   // The start is NaN if the file is too short.
   if (Number.isNaN(start) || start > MAX_NPY_HEADER_BYTES) return null
-  const text = new TextDecoder().decode(file.subarray(10, start))
-  const descr = /'descr': '([^']*)'/.exec(text)?.[1]
-  const sizes = /'shape': \(([^)]*)\)/.exec(text)?.[1]
-  if (descr === undefined || sizes === undefined) return null
+  const headerText = new TextDecoder().decode(file.subarray(10, start))
+  const descr = /'descr': '([^']*)'/.exec(headerText)?.[1]
+  const shapeText = /'shape': \(([^)]*)\)/.exec(headerText)?.[1]
+  if (descr === undefined || shapeText === undefined) return null
   return {
     descr,
-    shape: (sizes.match(/\d+/g) ?? []).map(Number),
-    isFortranOrder: text.includes("'fortran_order': True"),
+    shape: (shapeText.match(/\d+/g) ?? []).map(Number),
+    isFortranOrder: headerText.includes("'fortran_order': True"),
     start,
   }
 }
@@ -61,17 +61,17 @@ export const isSavedArray = (value: unknown): value is SavedArray =>
 
 /** Returns the header of a one-dimensional array, after which its bytes follow in the file. */
 export function buildNpyHeader(array: SavedArray): Uint8Array<ArrayBuffer> {
-  const type = Object.entries(arrayTypeByDtype).find(([, type]) => array instanceof type)?.[0]
-  const text = `{'descr': '${type}', 'fortran_order': False, 'shape': (${array.length},), }`
+  const dtype = Object.entries(arrayTypeByDtype).find(([, type]) => array instanceof type)?.[0]
+  const headerText = `{'descr': '${dtype}', 'fortran_order': False, 'shape': (${array.length},), }`
   // The text follows its 2-byte length, is padded with spaces, and ends with a line break.
   const textStart = MAGIC_AND_VERSION.length + 2
-  const headerBytes = Math.ceil((textStart + text.length + 1) / ALIGNMENT) * ALIGNMENT
-  const paddedText = `${text.padEnd(headerBytes - textStart - 1)}\n`
+  const headerBytes = Math.ceil((textStart + headerText.length + 1) / ALIGNMENT) * ALIGNMENT
+  const paddedHeaderText = `${headerText.padEnd(headerBytes - textStart - 1)}\n`
   return Uint8Array.from([
     ...MAGIC_AND_VERSION,
-    paddedText.length & 255,
-    paddedText.length >> 8,
-    ...new TextEncoder().encode(paddedText),
+    paddedHeaderText.length & 255,
+    paddedHeaderText.length >> 8,
+    ...new TextEncoder().encode(paddedHeaderText),
   ])
 }
 

@@ -67,7 +67,10 @@ export interface RunResult {
    * without clients, and with differential privacy.
    */
   clientAccuracy: { low: number; median: number; high: number } | null
-  /** The payload and framing that a worker had sent, as the mean over the workers. */
+  /**
+   * The bytes that a worker had sent, as the mean over the workers: vectors (payload) and their
+   * message headers (framing).
+   */
   sentBytes: number
 }
 
@@ -82,13 +85,13 @@ export function computeRunResult(
   lastAveraged?: EvaluationEvent,
 ): RunResult | null {
   const step = evaluations.reduce((maxStep, evaluation) => Math.max(maxStep, evaluation.step), 0)
-  const byRank = new Map(
+  const evaluationByRank = new Map(
     evaluations
       .filter((evaluation) => evaluation.step === step)
       .map((evaluation) => [evaluation.rank, evaluation]),
   )
   // Each page receives the events in another order, but their sums must be the same.
-  const lastEvaluations = [...byRank.values()].sort((a, b) => a.rank - b.rank)
+  const lastEvaluations = [...evaluationByRank.values()].sort((a, b) => a.rank - b.rank)
   if (lastEvaluations.length === 0) return null
   const accuracies = lastEvaluations.map(({ accuracy }) => accuracy)
   const losses = lastEvaluations.map(({ loss }) => loss)
@@ -189,13 +192,14 @@ export function describeTestSets(
     testSizes?.most,
   ].map((count) => count?.toLocaleString('en-US'))
   const examplesNoun = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
+  // Personal tensors are never averaged, so the averaged model is tested with those of some worker.
   const personalTensorsOwner =
     getRunBehavior(config).firstTestsAveraged && getDataTraits(config).hasCommonTestSet
       ? 'worker 0'
       : 'whoever tests, which no single file has'
-  const isSplit = config.splitLocalTests && maxLocalCount !== averagedCount
+  const isTestSetSplit = config.splitLocalTests && maxLocalCount !== averagedCount
   const sampleAccuracy = testSizes?.averagedAccuracyOnSample
-  let eachPhrase = isSplit ? 'each, which together are the same ones' : 'each'
+  let eachPhrase = isTestSetSplit ? 'each, which together are the same ones' : 'each'
   if (sampleAccuracy !== undefined)
     eachPhrase = `each, on which the averaged model reaches ${(100 * sampleAccuracy).toFixed(1)} %`
   const personalNote =
@@ -340,7 +344,7 @@ export function computeWilsonInterval(correctCount: number, count: number): [num
   const z = 1.959964
   const halfWidth = z * Math.sqrt((correctCount * (count - correctCount)) / count + (z * z) / 4)
   const [low, high] = [-halfWidth, halfWidth].map(
-    (side) => (correctCount + (z * z) / 2 + side) / (count + z * z),
+    (offset) => (correctCount + (z * z) / 2 + offset) / (count + z * z),
   )
   return [Math.max(0, low), Math.min(1, high)]
 }

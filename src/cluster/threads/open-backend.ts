@@ -26,7 +26,10 @@ const MAX_MEASURING_THREADS = 16
 /** The workers that share this computer's GPU and cores. */
 export type LocalWorkers =
   | { kind: 'tabs'; count: number }
-  /** Without simulated links, a GPU computes the gradients of all workers at once. */
+  /**
+   * `hasLinks` says whether the network between the workers is simulated. If it is not, a GPU
+   * computes the gradients of all workers at once.
+   */
   | { kind: 'simulated'; hasLinks?: boolean }
 
 export interface Computer {
@@ -39,7 +42,8 @@ export interface Computer {
 /** Returns the number of threads on which these workers would train on a CPU. */
 export function countCpuThreads(config: RunConfig, workers: LocalWorkers, cores: number): number {
   if (workers.kind === 'tabs') return Math.min(cores, THREADS_PER_WORKER * workers.count)
-  // A head on the frozen backbone is little work, and each thread would embed all test images.
+  // Training a classifier head on the frozen pretrained backbone is little work, and each thread
+  // would have to embed all test images.
   if (getModality(config).needsBackbone) return 1
   return Math.min(cores, Math.max(THREADS_PER_WORKER, config.workers))
 }
@@ -51,12 +55,13 @@ export function openBackendFor(
   { backends, cores, startThread }: Computer,
   { signal, onProgress }: Pick<SimulationOptions, 'signal' | 'onProgress'> = {},
 ): Promise<Backend> {
-  const threads = countCpuThreads(config, workers, cores)
+  const threadCount = countCpuThreads(config, workers, cores)
   const batchesWorkers = workers.kind === 'simulated' && !workers.hasLinks
   return backends.open(config.backend, getWorkload(config, batchesWorkers ? config.workers : 1), {
-    cores: threads,
+    cores: threadCount,
     workloadCount: workers.kind === 'tabs' ? workers.count : 1,
-    measureContendedMs: ({ name }) => measureContendedStepMs(config, name, threads, startThread),
+    measureContendedMs: ({ name }) =>
+      measureContendedStepMs(config, name, threadCount, startThread),
     signal,
     onProgress,
   })

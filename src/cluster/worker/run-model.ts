@@ -108,8 +108,8 @@ export async function buildRunModel(
       initialParameters.byteLength,
     ),
   )
-  const cached = modelsByConfig.get(config)
-  if (cached?.checksum === checksum) return cached
+  const cachedModel = modelsByConfig.get(config)
+  if (cachedModel?.checksum === checksum) return cachedModel
   if (isPretrained(config.model) && !loadWeights)
     throw new LabError('model', `model: got ${config.model}, whose weights are not available here`)
   // The base has the pretrained weights as downloaded, followed by this run's frozen tensors.

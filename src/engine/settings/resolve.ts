@@ -45,7 +45,10 @@ export const parseRunConfig = (input: unknown): RunConfig =>
 export const listNoteTexts = (notes: readonly SettingNote[]): string[] =>
   notes.map(({ text }) => text)
 
-/** Whether a run has this setting, and no constraint resets it to its default. */
+/**
+ * Returns whether a run has this setting, and no constraint resets it to its default. The action
+ * `noteNoEffect` only adds a note, and keeps the value.
+ */
 export const isSettingKept = ({ values, unused }: ResolvedSettings, path: string): boolean =>
   path in values && (!unused.has(path) || unused.get(path) === 'noteNoEffect')
 
@@ -74,7 +77,10 @@ interface Resolution extends ResolvedSettings {
   conflicts: ConfigIssue[]
 }
 
-/** Greedily leaves out each optional layer without which the run has fewer conflicts. */
+/**
+ * Greedily leaves out each optional layer without which the run has fewer conflicts. A layer is
+ * optional if it has an `omissionNote`, the text that tells the user that it was left out.
+ */
 function omitConflictingLayers(choices: SettingValues, options: ResolveOptions) {
   const { formatName = toDocumentedName } = options
   let resolution = resolveWithoutLayers(choices, options, [])
@@ -110,7 +116,10 @@ function findSolvedConflict(before: Resolution, after: Resolution): ConfigIssue 
   )
 }
 
-/** Takes over the origins of a file's values, and those of its notes that still apply. */
+/**
+ * Takes over the origins of a configuration file's values (the layers that they came from), and
+ * those of its notes that still apply.
+ */
 function inheritFromFile(
   resolved: ResolvedSettings,
   file: ResolvedSettings,
@@ -183,7 +192,10 @@ function resolveWithoutLayers(
   }
 }
 
-/** Merges two sets of choices. `privacy.id` replaces the privacy switches, and `steps` the epochs. */
+/**
+ * Merges a file's choices with overrides. An override of `privacy.id` also replaces the file's
+ * shorthand switches for privacy, and one of `steps` replaces its `epochs`.
+ */
 function overrideChoices(fileChoices: SettingValues, overrides: SettingValues): SettingValues {
   const isReplaced = (path: string) =>
     (isPrivacySwitch(path) && 'privacy.id' in overrides) ||

@@ -9,7 +9,10 @@ import type { SettingValues } from './paths.ts'
 export interface ResolveOptions {
   /** The version of the settings whose defaults apply. The default is the current version. */
   version?: number
-  /** The version whose recipes apply, if it differs from `version`. */
+  /**
+   * The version whose recipes (sets of defaults that belong together) apply, if it differs from
+   * `version`.
+   */
   versionOfRecipes?: number
   /** What is known about the user's own data. */
   data?: UserDataFacts
@@ -18,9 +21,9 @@ export interface ResolveOptions {
   /** The resolved settings of a configuration file, which the choices override. */
   file?: ResolvedSettings
   /**
-   * Where the choices come from, which decides how strict constraints are
-   * (constraints/constraint.ts). Links count as `form`. With `internal`, no given value is changed.
-   * The default is `program`.
+   * Where the choices (the settings that the user gives explicitly) come from. It decides how
+   * strict constraints are (constraints/constraint.ts). Links count as `form`. With `internal`, no
+   * given value is changed. The default is `program`.
    */
   frontEnd?: 'flags' | 'sweep' | 'form' | 'file' | 'program' | 'internal'
   /** Whether the workers are simulated instead of running in tabs; undefined if that is unknown. */

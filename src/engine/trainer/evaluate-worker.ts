@@ -24,6 +24,7 @@ export async function evaluateWorker(
   const { step } = progress
   const sentBytes = limitsTraffic ? counters.sent() : null
   await flushStepReports(parts)
+  // A gossip exchange may still be under way.
   await contexts.finishPendingMix()
 
   const startedMs = performance.now()
@@ -34,6 +35,7 @@ export async function evaluateWorker(
   // BatchNorm's statistics may differ between workers until all have frozen the same ones.
   const mustStatisticsAgree =
     modelState.freezesCommonStatistics && isFrozenAt(options.config, step - 1)
+  // `stateError` measures how far the workers' statistics differ.
   if (!mustStatisticsAgree) evaluation.scores.stateError = null
   reporter.reportEvaluation(step, evaluation)
   counters.otherMs += performance.now() - startedMs
@@ -48,10 +50,10 @@ function runEvaluator(
   const { algorithm, evaluator } = device.current
   // A quick evaluation tests on fewer examples, so that the charts can begin early.
   const quickSizes = getQuickEvaluationSizes(config, progress.step)
-  const calibration = modelState.findCalibration(progress.step)
+  const calibrateBatchNorm = modelState.findCalibration(progress.step)
   const calibrate =
-    calibration &&
-    ((model: Vector) => calibration(model, { maxExamples: quickSizes?.calibrationImages }))
+    calibrateBatchNorm &&
+    ((model: Vector) => calibrateBatchNorm(model, { maxExamples: quickSizes?.calibrationImages }))
   if (quickSizes) {
     // In gradient tracking, an evaluation also averages the `correction` vectors to check that they
     // sum to zero. That would double the bytes of a quick evaluation, so it is left out.

@@ -45,7 +45,10 @@ export function createLocalOptimizer(
 }
 
 export class PersonalTensors {
-  /** Has only the shared tensors and state. Disposing it frees everything here. */
+  /**
+   * Has only the shared tensors and their `state` (BatchNorm's running statistics). Disposing it
+   * frees everything here.
+   */
   readonly sharedRunner: ModelRunner
   /** Has all tensors. The gradient of frozen ones is zero. */
   readonly fullRunner: ModelRunner
@@ -136,12 +139,12 @@ export class PersonalTensors {
    * Joins these shared parameters with the personal and frozen ones, and gives `fullRunner` the
    * shared state. The next call overwrites the returned vector.
    */
-  join(parameters: Vector): Vector {
+  join(sharedParameters: Vector): Vector {
     const { allParameters, personal, sharedRunner, fullRunner } = this
     if (sharedRunner.state)
       fullRunner.state?.setPart(0, sharedRunner.state, 0, sharedRunner.state.size)
-    if (personal) allParameters.setPart(parameters.size, personal.x, 0, personal.x.size)
-    return allParameters.setPart(0, parameters, 0, parameters.size)
+    if (personal) allParameters.setPart(sharedParameters.size, personal.x, 0, personal.x.size)
+    return allParameters.setPart(0, sharedParameters, 0, sharedParameters.size)
   }
 
   /** To be called when `fullRunner` has changed its state. */
@@ -156,17 +159,23 @@ export class PersonalTensors {
    * and the shared part is written to `sharedGradient`.
    */
   async computeGradientAndUpdate(
-    parameters: Vector,
-    output: Vector,
+    sharedParameters: Vector,
+    sharedGradient: Vector,
     learningRate: number,
-    compute: (runner: ModelRunner, parameters: Vector, output: Vector) => Promise<void>,
+    compute: (
+      runner: ModelRunner,
+      sharedParameters: Vector,
+      sharedGradient: Vector,
+    ) => Promise<void>,
   ) {
-    await compute(this.fullRunner, this.join(parameters), this.fullGradient)
+    await compute(this.fullRunner, this.join(sharedParameters), this.fullGradient)
     this.copyStateToSharedRunner()
-    output.setPart(0, this.fullGradient, 0, output.size)
+    sharedGradient.setPart(0, this.fullGradient, 0, sharedGradient.size)
     if (!this.personal) return
     const { x, g, takeStep } = this.personal
-    await takeStep(x, g.setPart(0, this.fullGradient, output.size, g.size), { learningRate })
+    await takeStep(x, g.setPart(0, this.fullGradient, sharedGradient.size, g.size), {
+      learningRate,
+    })
     // A GPU can be lost, so the personal tensors are copied to main memory now and then.
     if (!x.gpu || performance.now() - this.savedAtMs < SNAPSHOT_INTERVAL_MS) return
     this.savedAtMs = performance.now()

@@ -36,11 +36,11 @@ export class RoundRunner {
   }
 
   /** Reads vectors from the device, runs the round on their values, and writes the results back. */
-  runOnVectors(step: number, vectors: ExchangedVectors, round: ArrayRound): Promise<void> {
+  runOnVectors(step: number, vectors: ExchangedVectors, runRound: ArrayRound): Promise<void> {
     const exchangeDone = exchangeVectors(vectors, async (arrays) => {
       await this.run(step, () => {
         this.refuseDivergedModel(step, arrays)
-        return round(arrays)
+        return runRound(arrays)
       })
       this.keepModel(arrays)
     })
@@ -50,21 +50,24 @@ export class RoundRunner {
     return exchangeDone
   }
 
-  /** Waits for all losses first, which throws if one is not finite. */
-  async run<Result>(step: number, round: () => Promise<Result>): Promise<Result> {
+  /**
+   * Runs a round and measures its time. It first waits for the losses of all steps so far, which
+   * throws if one is not finite.
+   */
+  async run<Result>(step: number, runRound: () => Promise<Result>): Promise<Result> {
     await this.losses.waitForAll(step)
-    return this.measure(round)
+    return this.measure(runRound)
   }
 
-  async measure<Result>(round: () => Promise<Result>): Promise<Result> {
+  async measure<Result>(runRound: () => Promise<Result>): Promise<Result> {
     const { communicator } = this.options
-    const before = communicator.roundTimes()
+    const timesBefore = communicator.roundTimes()
     const startedMs = performance.now()
-    const result = await round()
-    const after = communicator.roundTimes()
+    const result = await runRound()
+    const timesAfter = communicator.roundTimes()
     this.times.exchangeMs += performance.now() - startedMs
     for (const part of ['writeMs', 'sendMs', 'waitMs', 'decodeMs'] as const)
-      this.times[part] += after[part] - before[part]
+      this.times[part] += timesAfter[part] - timesBefore[part]
     return result
   }
 

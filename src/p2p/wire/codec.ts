@@ -23,8 +23,8 @@ import {
 import { countVarintBytes, readVarints, writeVarints } from './varint.ts'
 
 /**
- * How an array is encoded in its frame. This is its table entry without the kind and length of the
- * vector.
+ * How an array is encoded in its frame (one transmission of several arrays). This is its entry in
+ * the frame's table of arrays, without the kind and length of the vector.
  */
 export interface ArrayCoding {
   codec: Codec
@@ -72,7 +72,8 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
   const { size } = message
   switch (message.kind) {
     case 'dense':
-      // A quantized message decodes its `values` only when they are read, so they are not checked.
+      // A quantized ("coded") message decodes its `values` only when they are read, so they are not
+      // checked.
       if (!isCoded(message))
         checkMessage(message.values.length === size, message, `${message.values.length} values`)
       return float16 ? createCoding('float16', 2 * size) : createCoding('float32', 4 * size)
@@ -83,26 +84,26 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
         message,
         `${values.length} values at ${indices.length} positions`,
       )
-      const positions = choosePositionCoding(indices, size)
-      if (!positions)
+      const positionCoding = choosePositionCoding(indices, size)
+      if (!positionCoding)
         throw createContradictionError(message, 'positions that do not ascend below it')
       return {
-        codec: positions.name,
-        shift: positions.shift,
+        codec: positionCoding.name,
+        shift: positionCoding.shift,
         valueCount: values.length,
-        bytes: values.byteLength + positions.bytes,
+        bytes: values.byteLength + positionCoding.bytes,
       }
     }
     case 'blocks': {
       const { edges, values } = message
-      const bytes = countVarintBytes(edges, size + 1)
+      const edgeBytes = countVarintBytes(edges, size + 1)
       checkMessage(
-        bytes !== null && countBlockElements(edges) === values.length,
+        edgeBytes !== null && countBlockElements(edges) === values.length,
         message,
         `${values.length} values between ${edges.length} edges`,
       )
       return {
-        ...createCoding('blocks', values.byteLength + (bytes ?? 0)),
+        ...createCoding('blocks', values.byteLength + (edgeBytes ?? 0)),
         valueCount: values.length,
       }
     }

@@ -13,13 +13,18 @@ import { predictionTexts as texts } from './texts.ts'
  * A confusion matrix with a number in each cell. Cells are darker the larger their share of the row
  * is. Arrow keys move from cell to cell.
  */
-export function ConfusionTable({ confusion, classes, cell, onCell }: ConfusionViewProps) {
-  const table = useRef<HTMLTableElement>(null)
+export function ConfusionTable({
+  confusion,
+  classes: classNames,
+  cell,
+  onCell,
+}: ConfusionViewProps) {
+  const tableRef = useRef<HTMLTableElement>(null)
   const labels = Array.from({ length: confusion.classCount }, (_, label) => label)
   const currentCell = cell ?? confusion.at(0, 0)
   return (
     <table
-      ref={table}
+      ref={tableRef}
       className="heat-table confusion-table"
       // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: a table whose cells the arrow keys reach is a grid
       role="grid"
@@ -29,7 +34,7 @@ export function ConfusionTable({ confusion, classes, cell, onCell }: ConfusionVi
         if (!nextCell) return
         event.preventDefault()
         onCell(nextCell)
-        table.current
+        tableRef.current
           ?.querySelector<HTMLElement>(`[data-at="${nextCell.actual} ${nextCell.predicted}"]`)
           ?.focus()
       }}
@@ -43,7 +48,7 @@ export function ConfusionTable({ confusion, classes, cell, onCell }: ConfusionVi
           {labels.map((label) => (
             <th scope="col" key={label}>
               <span className="column-label">
-                <ClassName name={classes[label]} />
+                <ClassName name={classNames[label]} />
               </span>
             </th>
           ))}
@@ -53,7 +58,7 @@ export function ConfusionTable({ confusion, classes, cell, onCell }: ConfusionVi
         {labels.map((actual) => (
           <tr key={actual}>
             <th scope="row">
-              <ClassName name={classes[actual]} />
+              <ClassName name={classNames[actual]} />
             </th>
             {labels.map((predicted) => (
               <Cell
@@ -69,6 +74,9 @@ export function ConfusionTable({ confusion, classes, cell, onCell }: ConfusionVi
     </table>
   )
 }
+
+/** Above this heat, a cell's background needs a contrasting text color. */
+const DARK_CELL_HEAT_PERCENT = 55
 
 interface CellProps {
   cell: ConfusionCell
@@ -89,7 +97,7 @@ function Cell({ cell, isCurrent, onCell }: CellProps) {
       data-right={actual === predicted}
       style={{
         background: `color-mix(in oklab, var(--heat) ${heatPercent}%, var(--card))`,
-        color: heatPercent > 55 ? 'var(--on-heat)' : undefined,
+        color: heatPercent > DARK_CELL_HEAT_PERCENT ? 'var(--on-heat)' : undefined,
       }}
       onFocus={() => onCell(cell)}
       onPointerEnter={() => onCell(cell)}

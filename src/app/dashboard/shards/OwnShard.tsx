@@ -30,11 +30,13 @@ export default function OwnShard() {
   const samples = useSamples(shardView, areSettingsKnown)
   if (!areSettingsKnown || ownRank === null || !config || !shards?.[ownRank]) return null
   if (getTask(config) !== 'classification' || usesClientSampling(config)) return null
-  const counts = shards[ownRank]
-  const images = samples[ownRank]
-  const classNames = listClassNames(config, counts.length)
-  const labels = [...counts.keys()].filter((label) => counts[label] > 0)
-  const mainLabels = labels.sort((a, b) => counts[b] - counts[a]).slice(0, MAX_LISTED_CLASSES)
+  const classCounts = shards[ownRank]
+  const imageUrlsByClass = samples[ownRank]
+  const classNames = listClassNames(config, classCounts.length)
+  const labels = [...classCounts.keys()].filter((label) => classCounts[label] > 0)
+  const mostFrequentLabels = labels
+    .sort((a, b) => classCounts[b] - classCounts[a])
+    .slice(0, MAX_LISTED_CLASSES)
   const evaluations = run && metrics.workers.get(ownRank)?.evaluations
   const accuracy =
     evaluations && evaluations.last('step') > 0 ? formatPercent(evaluations.last('accuracy')) : null
@@ -42,17 +44,17 @@ export default function OwnShard() {
     <Card
       className="own-shard"
       title={texts.shard}
-      unit={texts.size(workerNames[ownRank], formatCount(sum(counts)))}
+      unit={texts.size(workerNames[ownRank], formatCount(sum(classCounts)))}
     >
       <p className="outcome-accuracy">
         <strong className="number">{accuracy ?? '– %'}</strong>
         <span className="dim">{accuracy ? texts.accuracy : texts.untested}</span>
       </p>
       <ul>
-        {mainLabels.map((label) => (
+        {mostFrequentLabels.map((label) => (
           <li key={label}>
-            {images?.[label]?.[0] && <img src={images[label][0]} alt="" />}
-            <strong>{formatCount(counts[label])}</strong>
+            {imageUrlsByClass?.[label]?.[0] && <img src={imageUrlsByClass[label][0]} alt="" />}
+            <strong>{formatCount(classCounts[label])}</strong>
             <bdi>{classNames[label]}</bdi>
           </li>
         ))}

@@ -58,6 +58,7 @@ import { ArrowLeftRightIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useMemo, useState } from 'react'
 import { flushSync } from 'react-dom'
 
+/** The equations show their hyperparameters as symbols, or as the run's values. */
 type Notation = 'letters' | 'numbers'
 
 export default function UpdateRule() {
@@ -110,6 +111,7 @@ export default function UpdateRule() {
   )
 }
 
+/** Whose equations are shown: those of the run on screen, or of the next run in the form. */
 type EquationSource = 'run' | 'next'
 
 const ruleField = flattenVariantFields(runFields).find(
@@ -148,6 +150,10 @@ const serializeEquationSettings = (config: RunConfig) =>
     ],
   ])
 
+/**
+ * Shows an algorithm's equations and symbols. `isEdited` means that the user's editable rule is
+ * shown above.
+ */
 function AlgorithmEquations({
   config,
   isNextRun,
@@ -172,23 +178,26 @@ function AlgorithmEquations({
         : buildNumberMacros(values),
     [notation, values, algorithm],
   )
+  // The "pull" below is the share of gossip's change to the model that quasi-global momentum adds.
   const definition = findAlgorithm(algorithm)
   if (!definition) return null
   const {
-    point,
+    point: gradientPoint,
     linesBefore: linesBeforeGradient = 0,
-    step,
-    round = [],
+    step: stepEquations,
+    round: roundEquations = [],
   } = buildEquations(definition, algorithm, optimizer, choosePull(config))
   // Cross-device runs cannot use an editable rule.
   const editableRuleText =
     isEdited || usesClientSampling(config) ? null : toRuleText(algorithm, choosePull(config))
-  // `point` is where the algorithm takes its gradient. Weight decay is added to the gradient,
+  // `gradientPoint` is where the algorithm takes its gradient. Weight decay is added to the gradient,
   // unless the optimizer applies it separately.
   const hasDecoupledDecay = optimizers[getEffectiveOptimizer(config).id].decaysModel
-  const bracketedPoint = point.includes('-') ? `(${point})` : point
+  const bracketedPoint = gradientPoint.includes('-') ? `(${gradientPoint})` : gradientPoint
   const weightDecayTerm = hasDecoupledDecay ? '' : String.raw` + \weightDecay\, ${bracketedPoint}`
-  const gradient: Equation = { tex: String.raw`g_i = \nabla F_i(${point})${weightDecayTerm}` }
+  const gradient: Equation = {
+    tex: String.raw`g_i = \nabla F_i(${gradientPoint})${weightDecayTerm}`,
+  }
   return (
     <>
       <Card
@@ -213,20 +222,20 @@ function AlgorithmEquations({
         <EquationList
           title={updateRuleTexts.everyStep}
           lines={[
-            ...step.slice(0, linesBeforeGradient),
+            ...stepEquations.slice(0, linesBeforeGradient),
             gradient,
-            ...step.slice(linesBeforeGradient),
+            ...stepEquations.slice(linesBeforeGradient),
           ]}
           macros={macros}
         />
-        {round.length > 0 && (
+        {roundEquations.length > 0 && (
           <EquationList
             title={
               usesClientSampling(config)
                 ? updateRuleTexts.endOfRound
                 : updateRuleTexts.everyRound(countStepsBetweenRounds(config))
             }
-            lines={round}
+            lines={roundEquations}
             macros={macros}
           />
         )}
@@ -334,10 +343,11 @@ function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
     epsilon: helpByPath.get('optimizer.epsilon') ?? '',
     workers: isCrossDevice ? updateRuleTexts.clients : updateRuleTexts.workers,
   }
-  const { step, round = [] } = definition
+  const { step: stepEquations, round: roundEquations = [] } = definition
     ? buildEquations(definition, config.algorithm, config.optimizer)
     : { step: [] }
-  const usesSymbol = (letter: string) => [...step, ...round].some(({ tex }) => tex.includes(letter))
+  const usesSymbol = (letter: string) =>
+    [...stepEquations, ...roundEquations].some(({ tex }) => tex.includes(letter))
   const valueRows = Object.keys(texSymbols).flatMap((name) => {
     const value = values[name]
     if (value === undefined) return []

@@ -19,8 +19,8 @@ import { pastRunTexts } from './texts.ts'
 
 /**
  * Shows a recording at its end, as the finished run looked.
- * @param autoOpenedAs set if the page opens it unasked at the start of a visit: the built-in
- * example, or the user's last run
+ * @param autoOpenedAs set if the page opens the recording unasked at the start of a visit: the
+ * built-in example, or the user's last run
  * @throws Error during a run
  */
 export function openReplay(

@@ -16,6 +16,7 @@ const DEFAULT_SIMULATED_WORKERS = '6'
 
 /** The form's settings while nobody has chosen any. */
 let initialDraft: Draft = { workers: DEFAULT_SIMULATED_WORKERS }
+/** Whether `simulateWhileAlone` has been called on this page. */
 let hasSimulatedByDefault = false
 
 export const isInitialDraft = (draft: Draft): boolean => draft === initialDraft
@@ -30,8 +31,9 @@ export function setInitialSettings(config: RunConfig): void {
 
 /**
  * Makes the Start button train simulated workers until another tab joins, and real tabs from then
- * on. The switch does not happen if the user has chosen how many workers to simulate. For a tab of
- * another browser, it happens only if the user has neither changed the form nor trained.
+ * on. The switch to real tabs does not happen if the user has chosen how many workers to simulate.
+ * If the joining tab is in another browser, it happens only if the user has neither changed the
+ * form nor trained.
  */
 export function simulateWhileAlone(): void {
   hasSimulatedByDefault = true

@@ -75,7 +75,7 @@ export function useDurationEstimate(
         const weight = Math.sqrt(Math.min(1, predictedSeconds / seconds))
         return (pastRun.figures.seconds / predictedSeconds) ** weight
       })
-      // The median, because a run may have been paused.
+      // The median factor is used, because a past run may have been paused.
       correctionFactors.sort((a, b) => a - b)
       const medianIndex = Math.floor((correctionFactors.length - 1) / 2)
       return seconds * (correctionFactors[medianIndex] ?? 1)
@@ -98,14 +98,22 @@ function usePace(
   { waitsForInteraction }: { waitsForInteraction: boolean },
 ): Pace {
   const { algorithm, compressor, aggregation, topology, graph, float16, links, workers } = config
-  const compression = [
+  const compressionSettings = [
     compressor,
     config.compressUpdates,
     config.valueBits,
     config.compressDownlink,
   ]
-  const exchangeSettings = [algorithm, compression, aggregation, topology, graph, float16, links]
-  const key = JSON.stringify([
+  const exchangeSettings = [
+    algorithm,
+    compressionSettings,
+    aggregation,
+    topology,
+    graph,
+    float16,
+    links,
+  ]
+  const cacheKey = JSON.stringify([
     getSpeedKey(config),
     cores,
     workers,
@@ -126,7 +134,7 @@ function usePace(
   const [, setMeasuredKey] = useState('')
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all of the configuration that matters
   useEffect(() => {
-    if (mustWait || paceCache.has(key)) return
+    if (mustWait || paceCache.has(cacheKey)) return
     const abortController = new AbortController()
     const measure = async () => {
       // A failure is not reported here, because Start will explain why a backend does not work.
@@ -136,11 +144,13 @@ function usePace(
           abortController.signal,
         ).catch(() => 'unknown' as const)
       // An aborted thread may never answer, so the abort itself ends the wait.
-      const aborted = new Promise<Pace>((resolve) =>
+      const abortedPace = new Promise<Pace>((resolve) =>
         abortController.signal.addEventListener('abort', () => resolve('unknown')),
       )
       const measureUnlessAborted = () =>
-        abortController.signal.aborted ? aborted : Promise.race([measureInThread(), aborted])
+        abortController.signal.aborted
+          ? abortedPace
+          : Promise.race([measureInThread(), abortedPace])
       // Tabs take turns, because if they measured at the same time, each would find the device
       // slow.
       const locks = await getLockManager()
@@ -148,16 +158,16 @@ function usePace(
         ? locks.request('tabswarm pace', measureUnlessAborted)
         : measureUnlessAborted())
       if (abortController.signal.aborted) return
-      paceCache.set(key, pace)
-      setMeasuredKey(key)
+      paceCache.set(cacheKey, pace)
+      setMeasuredKey(cacheKey)
     }
     const timer = setTimeout(measure, MEASURE_DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       abortController.abort()
     }
-  }, [key, mustWait])
-  return paceCache.get(key) ?? (mustWait ? 'unknown' : 'measuring')
+  }, [cacheKey, mustWait])
+  return paceCache.get(cacheKey) ?? (mustWait ? 'unknown' : 'measuring')
 }
 
 /** Whether somebody has pointed, clicked or typed on this screen. */

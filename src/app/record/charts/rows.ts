@@ -89,7 +89,8 @@ export const buildSketchRows = (metrics: MetricsStore, axis: XAxis): ChartRow[] 
 export function listDrawnSteps(metrics: MetricsStore): number[] {
   const means = metrics.stepMeans()
   const steps: number[] = []
-  for (let row = 0; row < means.length; row++) if (means.count(row) > 0) steps.push(row + 1)
+  for (let stepIndex = 0; stepIndex < means.length; stepIndex++)
+    if (means.count(stepIndex) > 0) steps.push(stepIndex + 1)
   const losses = steps.map((step) => means.mean(step - 1, 'loss'))
   const keptIndices = downsampleLine(steps, losses, limitPointsPerLine(metrics.workers.size))
   return keptIndices.map((index) => steps[index])
@@ -106,20 +107,20 @@ export function buildStepRows(
   { columns, factor = 1 }: StepValueSource,
 ): ChartRow[] {
   const workers = metrics.listWorkers()
-  const readValue = ({ steps }: WorkerMetrics, row: number) =>
-    factor * columns.reduce((sum, column) => sum + steps.at(row, column), 0)
+  const readValue = ({ steps }: WorkerMetrics, stepIndex: number) =>
+    factor * columns.reduce((sum, column) => sum + steps.at(stepIndex, column), 0)
   const rows = listDrawnSteps(metrics).map((step) =>
     buildRow(locateStep(metrics, axis, step), step, workers, (worker) => {
-      const workerRow = worker.steps.findRow('step', step)
-      return workerRow < 0 ? undefined : readValue(worker, workerRow)
+      const stepIndex = worker.steps.findRow('step', step)
+      return stepIndex < 0 ? undefined : readValue(worker, stepIndex)
     }),
   )
   if (smoothing === 'off') return rows
   const windowSize = smoothingWindows.steps[smoothing]
   const workerKeys = workers.map((worker) => {
     const key = workerKey(worker.rank)
-    const values = Float64Array.from({ length: worker.steps.length }, (_, row) =>
-      readValue(worker, row),
+    const values = Float64Array.from({ length: worker.steps.length }, (_, stepIndex) =>
+      readValue(worker, stepIndex),
     )
     smoothLine(rows, key, values, ({ step }) => worker.steps.findRow('step', step), windowSize)
     return key
@@ -272,8 +273,8 @@ function listDrawnEvaluationSteps(metrics: MetricsStore, column: EvaluationColum
     let sum = 0
     let count = 0
     for (const { evaluations } of workers) {
-      const row = evaluations.findRow('step', step)
-      const value = row < 0 ? Number.NaN : evaluations.at(row, column)
+      const evaluationIndex = evaluations.findRow('step', step)
+      const value = evaluationIndex < 0 ? Number.NaN : evaluations.at(evaluationIndex, column)
       if (!Number.isFinite(value)) continue
       sum += value
       count++
@@ -301,16 +302,24 @@ function buildRow(
   return row
 }
 
-function locateEvaluation({ evaluations }: WorkerMetrics, row: number, axis: XAxis): number {
+function locateEvaluation(
+  { evaluations }: WorkerMetrics,
+  evaluationIndex: number,
+  axis: XAxis,
+): number {
   switch (axis) {
     case 'steps':
-      return evaluations.at(row, 'step')
+      return evaluations.at(evaluationIndex, 'step')
     case 'epochs':
-      return evaluations.at(row, 'epoch')
+      return evaluations.at(evaluationIndex, 'epoch')
     case 'megabytes':
-      return (evaluations.at(row, 'payloadBytes') + evaluations.at(row, 'framingBytes')) / 1e6
+      return (
+        (evaluations.at(evaluationIndex, 'payloadBytes') +
+          evaluations.at(evaluationIndex, 'framingBytes')) /
+        1e6
+      )
     case 'seconds':
-      return evaluations.at(row, 'seconds')
+      return evaluations.at(evaluationIndex, 'seconds')
     default:
       axis satisfies never
       return Number.NaN
@@ -327,8 +336,8 @@ function readSharedValue(
   column: EvaluationColumn,
 ): number | undefined {
   for (const { evaluations } of metrics.workers.values()) {
-    const row = evaluations.findRow('step', step)
-    if (row >= 0) return undefinedIfNaN(evaluations.at(row, column))
+    const evaluationIndex = evaluations.findRow('step', step)
+    if (evaluationIndex >= 0) return undefinedIfNaN(evaluations.at(evaluationIndex, column))
   }
   return undefined
 }

@@ -24,8 +24,8 @@ export type RecordableInsight = Exclude<Insight, { type: 'models' | 'clients' | 
 type PredictionsMessage = Extract<Insight, { type: 'predictions' }>
 
 /**
- * The predictions of one model. With many classes, most cells of a confusion matrix are zero, so
- * only the others are stored, as index * 2^16 + count.
+ * The predictions of one model. With many classes, most cells of its confusion matrix are zero, so
+ * `cells` holds only the nonzero ones, each as index * 2^16 + count.
  */
 interface ModelPredictions {
   cells: Uint32Array

@@ -82,28 +82,30 @@ const observeHeight = (element: HTMLDivElement) => postHeightChanges(element)
 function findRequestedChart(): { chart: string | null; problems: ConfigIssue[] } {
   const name = readPageQuery().get('embed')
   const { draft } = useLab.getState()
-  const names = listCharts(getTask(draft), Number(draft.clients) > 0).map((chart) => chart.name)
-  if (name && names.includes(name)) return { chart: name, problems: [] }
+  const availableChartNames = listCharts(getTask(draft), Number(draft.clients) > 0).map(
+    (chart) => chart.name,
+  )
+  if (name && availableChartNames.includes(name)) return { chart: name, problems: [] }
   if (name)
     return {
-      chart: names[0],
+      chart: availableChartNames[0],
       problems: [
         {
           field: 'embed',
-          message: `got ${quoteValue(name)}; ${describeAllowedNames(name, names)}`,
+          message: `got ${quoteValue(name)}; ${describeAllowedNames(name, availableChartNames)}`,
         },
       ],
     }
-  return { chart: hasSettings() ? names[0] : null, problems: [] }
+  return { chart: hasSettingsInUrl() ? availableChartNames[0] : null, problems: [] }
 }
 
-const hasSettings = () => [...readPageQuery().keys()].some((name) => name !== 'embed')
+const hasSettingsInUrl = () => [...readPageQuery().keys()].some((name) => name !== 'embed')
 
 /** Returns the URL that opens the same content in the full lab. */
 function buildFullLabUrl(): string {
   const url = new URL(location.href)
   url.searchParams.delete('embed')
-  if (hasSettings() && !useLab.getState().lesson) url.searchParams.set('simulated', 'true')
+  if (hasSettingsInUrl() && !useLab.getState().lesson) url.searchParams.set('simulated', 'true')
   return url.href
 }
 
@@ -116,18 +118,18 @@ const needsFullLab = ({ lesson }: LabState) =>
 const DEFAULT_CHARTS = ['accuracy', 'testBits', 'bytes']
 
 function EmbeddedLesson() {
-  const position = useLab((state) => state.lesson)
+  const lessonPosition = useLab((state) => state.lesson)
   const isRefused = useLab(needsFullLab)
   const view = useLab((state) => state.view)
-  const Content = useViews().find(({ name }) => name === view)?.Content
-  if (!position) return null
-  if (isRefused) return <p className="note">{texts.needsLab(position.lesson.title)}</p>
-  const { panels, charts } = getLessonStep(position)
+  const ViewContent = useViews().find(({ name }) => name === view)?.Content
+  if (!lessonPosition) return null
+  if (isRefused) return <p className="note">{texts.needsLab(lessonPosition.lesson.title)}</p>
+  const { panels, charts } = getLessonStep(lessonPosition)
   return (
     <div className="embedded-lesson">
       <LessonPanel />
       <Stack gap={10}>
-        <Suspense>{view !== 'charts' && Content && <Content />}</Suspense>
+        <Suspense>{view !== 'charts' && ViewContent && <ViewContent />}</Suspense>
         <Charts only={panels ?? charts ?? DEFAULT_CHARTS} />
         <details>
           <summary>{texts.more}</summary>
@@ -139,7 +141,10 @@ function EmbeddedLesson() {
   )
 }
 
-/** @param hasStart false where a lesson has that button */
+/**
+ * The button that starts or stops a run, and the run's progress.
+ * @param hasStart false if a lesson has its own Start button
+ */
 function RunControls({ hasStart }: { hasStart: boolean }) {
   const { stop } = useActions()
   const { start } = useStart()

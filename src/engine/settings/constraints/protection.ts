@@ -65,13 +65,21 @@ const refuseWithSecureAggregation = createRefusalFactory(
 )
 
 const MASKS_NEED_INTEGERS = 'Masks need whole numbers, of 64 bits a value'
-/** Why secure aggregation is impossible, by whom the algorithm exchanges vectors with. */
+/**
+ * Why secure aggregation is impossible, by the algorithm's `partners`: those with whom a worker
+ * exchanges vectors.
+ */
 const noSecureAggregationReasons = {
   neighbors:
     'Its workers have to read what each neighbor sends. Secure aggregation needs global averages, as FedAvg and GMC make them',
   everybody: undefined,
   nobody: 'Nobody sends anything that masks could hide',
 }
+
+const refuseWithAttackOrRobustAggregation = createRefusalFactory(
+  'an attack or robust aggregation',
+  (run) => hasAttack(run) || hasRobustAggregation(run),
+)
 
 export const protectionConstraints: Constraint[] = [
   refuseIf(
@@ -119,10 +127,7 @@ export const protectionConstraints: Constraint[] = [
       `allowed: fewer than half of the ${run.workers} workers${limitText}`
     )
   }),
-  createRefusalFactory(
-    'an attack or robust aggregation',
-    (run) => hasAttack(run) || hasRobustAggregation(run),
-  )(
+  refuseWithAttackOrRobustAggregation(
     'aggregation',
     (run) => run.algorithmDefinition.partners === 'everybody' && run.aggregation === 'ring',
     'all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',

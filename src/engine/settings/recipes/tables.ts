@@ -36,19 +36,21 @@ const tuningBySize = {
  * centralized logistic or linear regression on all rows, as docs/guides/tabular-data.md measures.
  */
 export function buildTableRecipe(layout: TableLayout | null, workers: number): RunConfigInput {
-  const rows = countTrainingExamples(layout?.rows ?? 0)
+  const trainingRowCount = countTrainingExamples(layout?.rows ?? 0)
   const { batchSize, localSteps, outerBeta, ...taskTuning } =
-    rows < MANY_ROWS ? tuningBySize.fewRows : tuningBySize.manyRows
+    trainingRowCount < MANY_ROWS ? tuningBySize.fewRows : tuningBySize.manyRows
   const classCount = layout?.label.kind === 'category' ? layout.label.categories.length : 0
   const steps = classCount > 0 ? taskTuning.classificationSteps : taskTuning.regressionSteps
   return {
     dataset: 'own-table',
     table: layout ? JSON.stringify(layout) : '',
+    /** A layout without a version comes from the earlier pipeline. */
     ...(layout && !layout.version && { pipelineVersion: 5 }),
     partition: 'owners',
     model: 'logistic',
     // FedAvgM weighs workers by their number of rows, so that every row counts the same.
     algorithm: { id: 'fedavgm', localSteps, outerBeta },
+    /** `masks` is secure aggregation. */
     privacy: { id: workers >= MIN_SECURE_AGGREGATION_WORKERS ? 'masks' : 'none' },
     workers,
     batchSize,
@@ -60,9 +62,9 @@ export function buildTableRecipe(layout: TableLayout | null, workers: number): R
       classCount > 0
         ? taskTuning.classificationRate
         : roundToTwoDigits(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
-    // This is a standard normal prior on each weight. With two classes only the difference of their
-    // weights counts, so each gets half the variance.
-    weightDecay: roundToTwoDigits((classCount === 2 ? 2 : 1) / Math.max(rows, 10)),
+    // This weight decay is a standard normal prior on each weight. With two classes only the
+    // difference of their weights counts, so each gets half the variance.
+    weightDecay: roundToTwoDigits((classCount === 2 ? 2 : 1) / Math.max(trainingRowCount, 10)),
     schedule: 'cosine',
     evaluateEvery: steps / 10,
     evaluateAveraged: 'always',
@@ -72,8 +74,8 @@ export function buildTableRecipe(layout: TableLayout | null, workers: number): R
 }
 
 /**
- * Returns what the model `mlp-ple` changes in `buildTableRecipe`. docs/guides/tabular-data.md
- * measures it.
+ * Returns what the model `mlp-ple`, an MLP with piecewise linear encodings, changes in
+ * `buildTableRecipe`. docs/guides/tabular-data.md measures it.
  */
 export function buildTableMlpRecipe(
   { rows, label }: TableLayout,
@@ -109,12 +111,15 @@ export function buildTableDpRecipe(
   const { steps = countTrainingExamples(rows) < MANY_ROWS ? 100 : 300, batchSize } = choices
   const batchesPerPass = countBatchesPerPass(countTrainingExamples(smallestTableRows), batchSize)
   const passes = Math.ceil(steps / batchesPerPass)
-  const noise = Math.min(MAX_NOISE_MULTIPLIER, findNoiseMultiplier(DEFAULT_EPSILON, passes))
+  const noiseMultiplier = Math.min(
+    MAX_NOISE_MULTIPLIER,
+    findNoiseMultiplier(DEFAULT_EPSILON, passes),
+  )
   return {
     steps,
     evaluateEvery: Math.ceil(steps / 10),
     learningRate: 0.1,
-    privacy: { clip: 1, noise },
+    privacy: { clip: 1, noise: noiseMultiplier },
   }
 }
 

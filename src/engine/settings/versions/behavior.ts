@@ -22,8 +22,9 @@ export function getRunBehavior({
   const sinceDraw5 = drawVersion >= 5
   return {
     /**
-     * Quick evaluations send the models as float16, local models are tested on a sample of their part
-     * of the test set, invariants are checked on a sample of the entries, and tests fold BatchNorm.
+     * Quick evaluations (early ones, on few examples) send the models as float16, local models are
+     * tested on a sample of their part of the test set, invariants are checked on a sample of the
+     * entries, and tests fold BatchNorm.
      */
     evaluatesCheaply: trainerVersion >= 9,
     /** Frozen BatchNorm is folded into the convolution before it. */
@@ -60,7 +61,7 @@ export function getRunBehavior({
     /** Shards of ten images or fewer can differ in size. */
     variesTinyShards: sinceDraw5,
     /** In power-of-choice sampling, clients with more images are likelier to be candidates. */
-    asksClientsBySize: sinceDraw5,
+    samplesCandidatesBySize: sinceDraw5,
     /** The groups of workers in a Dirichlet partition are about equally large. */
     balancesGroups: drawVersion >= 6,
     /** All duplicates of an example go to one worker, and to one side of the train/test split. */
@@ -74,9 +75,12 @@ export function getRunBehavior({
 export const getFrontEndBehavior = (version: number) => ({
   /** A run that begins from a model's file takes its data set from there. */
   takesDatasetFromModel: version >= 7,
-  /** Own images get the size and the statistics of the model from which their run begins. */
+  /** The user's images get the size and the statistics of the model from which their run begins. */
   takesFormatFromModel: version >= 8,
-  /** Where nobody has chosen `pipelineVersion`, the data decides whether a given split is kept. */
+  /**
+   * If the user has not set `pipelineVersion`, the data decides whether the train/test split of the
+   * user's files is kept.
+   */
   findsGivenSplit: version >= 7,
   /**
    * A sweep's grid of learning rates grows at its edges, and workers that never communicate are

@@ -20,10 +20,12 @@ import type { Method } from '../../experiments/figures/methods.ts'
 import { type AssignmentRow, findRunForRow } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
-const nonNegative = z.number().min(0)
+const nonNegativeSchema = z.number().min(0)
 const countSchema = z.int().min(0)
 /** JSON writes an infinite loss, which a useless model may reach, as null. */
-const lossSchema = nonNegative.nullable().transform((value) => value ?? Number.POSITIVE_INFINITY)
+const lossSchema = nonNegativeSchema
+  .nullable()
+  .transform((value) => value ?? Number.POSITIVE_INFINITY)
 
 export const rowResultSchema = z.object({
   run: z.string().max(64),
@@ -40,17 +42,17 @@ export const rowResultSchema = z.object({
   /** the run has diverged; the other fields are from before that */
   diverged: z.boolean().optional(),
   steps: countSchema,
-  seconds: nonNegative,
+  seconds: nonNegativeSchema,
   /**
    * the mean of the bytes that each worker has sent; with simulated clients, what all clients would
    * send to a server
    */
-  sentBytes: nonNegative,
+  sentBytes: nonNegativeSchema,
   /** the accuracies at the last evaluation, as fractions */
   accuracy: scoresSchema.nullable(),
   /** the test loss at the last evaluation, in nats */
   loss: z
-    .object({ mean: lossSchema, worst: lossSchema, averaged: nonNegative.nullable() })
+    .object({ mean: lossSchema, worst: lossSchema, averaged: nonNegativeSchema.nullable() })
     .nullable()
     .optional(),
   /** number of images by worker and class; null for runs with too many workers to show */
@@ -154,7 +156,9 @@ async function loadRowResults(
   return new Map(entries.flat())
 }
 
-/** The rows with results as lines of a figure. */
+/**
+ * Converts the rows that have results into the lines of a figure, which calls each line a `Method`.
+ */
 export const toFigureLines = (rows: readonly AssignmentRow[], results: RowResults): Method[] =>
   rows.flatMap(({ key, label, config }) => {
     const result = results.get(key)

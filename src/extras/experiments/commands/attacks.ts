@@ -50,7 +50,9 @@ import { ownDataSource } from '../../own-data/loader/index.ts'
 interface Flags extends Pick<RunConfig, 'topology' | 'attackers' | 'workers' | 'steps' | 'seed'> {
   algorithms: string[]
   attacks: string[]
+  /** the robust aggregation rules, from `--aggregators` */
   defences: string[]
+  /** the version of the algorithms' default settings */
   defaults?: number
   out: string
 }
@@ -157,18 +159,23 @@ export function attacksCommand(): Command {
     const { topology, workers, steps, seed } = flags
     const config = resolveStored({ ...sharedSettings, topology, workers, steps, seed }).config
     const earlierTable = await readEarlierTable(flags.out, config)
-    const defaults =
+    const defaultsVersion =
       flags.defaults ?? (earlierTable ? (earlierTable.defaults ?? 1) : CONFIG_VERSION)
     const plannedCells = listCells(flags)
     // Refuses settings that cannot run before the first run begins.
-    for (const cell of plannedCells) resolveCellConfig(config, cell, defaults)
+    for (const cell of plannedCells) resolveCellConfig(config, cell, defaultsVersion)
     if (!flags.defaults && !earlierTable)
       for (const id of flags.algorithms)
         printChangedDefaults(tryResolveConfig({ 'algorithm.id': id }, { frontEnd: 'flags' }))
     await makeResultsFolder(path.dirname(flags.out))
     const cells =
-      earlierTable && (earlierTable.defaults ?? 1) === defaults ? earlierTable.cells : []
-    const table: AttackTable = { schema: SCHEMA, config: toStoredConfig(config), defaults, cells }
+      earlierTable && (earlierTable.defaults ?? 1) === defaultsVersion ? earlierTable.cells : []
+    const table: AttackTable = {
+      schema: SCHEMA,
+      config: toStoredConfig(config),
+      defaults: defaultsVersion,
+      cells,
+    }
     const signal = createInterruptSignal()
     const backend = await openBackend(await chooseBackend('simd'))
     const progress = createProgressLine('attacks')
@@ -180,7 +187,7 @@ export function attacksCommand(): Command {
         `${i + 1} of ${plannedCells.length}: ${describeCell(cell)}`,
       )
       const accuracy = await measureAccuracy(
-        resolveCellConfig(config, cell, defaults),
+        resolveCellConfig(config, cell, defaultsVersion),
         backend,
         signal,
       )
@@ -191,6 +198,7 @@ export function attacksCommand(): Command {
     progress.finish(
       `the table is in ${flags.out}${signal.aborted ? '; the same command goes on from there' : ''}`,
     )
+    // 130 is the exit code of a process that Ctrl+C has ended.
     if (signal.aborted) process.exitCode = 130
     const finishedCells = plannedCells.flatMap(
       (cell) => table.cells.find((finishedCell) => isSameCell(finishedCell, cell)) ?? [],
@@ -202,9 +210,9 @@ export function attacksCommand(): Command {
 type PlannedCell = Omit<AttackedRun, 'accuracy'>
 
 function listCells({ algorithms, attacks, defences, attackers }: Flags): PlannedCell[] {
-  const counts = Array.from({ length: attackers }, (_, i) => i + 1)
+  const attackerCounts = Array.from({ length: attackers }, (_, i) => i + 1)
   const attackVariants = attacks.flatMap((attack) =>
-    counts.map((attackers) => ({ attack, attackers })),
+    attackerCounts.map((attackers) => ({ attack, attackers })),
   )
   return algorithms.flatMap((algorithm) =>
     [{ attack: 'none', attackers: 0 }, ...attackVariants].flatMap((attackSettings) =>

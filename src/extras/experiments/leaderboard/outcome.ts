@@ -20,18 +20,18 @@ import {
   usesClientSampling,
 } from '../../../engine/index.ts'
 
-const count = z.int().min(0)
+const countSchema = z.int().min(0)
 export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, 'allowed: 64 hexadecimal digits')
 
 export const outcomeSchema = z.object({
-  steps: count,
+  steps: countSchema,
   /** the bytes that all workers together have sent */
-  bytes: count,
+  bytes: countSchema,
   /**
    * how many images all workers have processed: those of every batch, and those that calibrated
    * BatchNorm
    */
-  images: count,
+  images: countSchema,
   /** the accuracy of the averaged model after the last step, from 0 to 1 */
   accuracy: z.number().min(0).max(1),
   parametersSha256: sha256Schema,
@@ -121,14 +121,15 @@ export function listRecordObstacles({ summary, from }: FinishedRun): ConfigIssue
 
 const buildRunModel = (config: RunConfig) =>
   buildTrainedModel({ ...config, ...dataShapeOf(config) })
+/** Returns whether the run recomputes BatchNorm's statistics on calibration images. */
 const isCalibrated = (config: RunConfig) =>
   config.calibrationImages > 0 && buildRunModel(config).batchNormScope !== undefined
 
 function countRecordImages(config: RunConfig): number {
   const { steps, batchSize, workers } = config
-  const calibrations = config.calibrateEvaluations ? countEvaluations(config) : 1
+  const calibrationCount = config.calibrateEvaluations ? countEvaluations(config) : 1
   const calibrationImageCount = isCalibrated(config)
-    ? calibrations * workers * countCalibrationImagesPerWorker(config)
+    ? calibrationCount * workers * countCalibrationImagesPerWorker(config)
     : 0
   return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrationImageCount
 }
@@ -152,9 +153,9 @@ function countStatisticsBytes(config: RunConfig): number {
 }
 
 /**
- * What came out of a finished run. Evaluations change no model, so what they send does not count.
- * But if the workers end with different models, nobody has the averaged one yet. Then the cheapest
- * global average is added: every other worker's model to one of them, and the mean back.
+ * Computes the outcome of a finished run. Evaluations change no model, so what they send does not
+ * count. But if the workers end with different models, nobody has the averaged one yet. Then the
+ * bytes of the cheapest global average are added.
  */
 export function computeOutcome(summary: RunSummary): Outcome {
   const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
@@ -250,8 +251,8 @@ export function compareWithRecord(
   const isAccuracyReproduced = result.accuracy >= claimed.accuracy - TOLERANCE.accuracy - 1e-9
   const areBytesReproduced = result.bytes <= claimed.bytes * (1 + TOLERANCE.bytes)
   const describe = (isReproduced: boolean) => (isReproduced ? 'reproduced' : 'not reproduced')
-  const hash = describe(result.parametersSha256 === claimed.parametersSha256)
-  const text = `Accuracy: ${describe(isAccuracyReproduced)}. Bytes: ${describe(areBytesReproduced)}. Hash: ${hash}; this run had ${changedConditions.join(' and ')}, which changes the bits.`
+  const hashVerdict = describe(result.parametersSha256 === claimed.parametersSha256)
+  const text = `Accuracy: ${describe(isAccuracyReproduced)}. Bytes: ${describe(areBytesReproduced)}. Hash: ${hashVerdict}; this run had ${changedConditions.join(' and ')}, which changes the bits.`
   return {
     status: isAccuracyReproduced && areBytesReproduced ? 'reproduced' : 'fails',
     text,

@@ -35,21 +35,29 @@ export function evaluateTuning(
       ? triedCandidates[scores.indexOf(bestScore)]
       : null
     const haveAllDiverged = trials.every(({ diverged }) => diverged)
-    const candidateToExtend = haveAllDiverged ? findLowestRate(triedCandidates) : bestCandidate
-    const next = candidateToExtend?.planNextCandidate?.()
-    if (!next || triedCandidates.some(({ trial }) => trial.key === next.trial.key))
+    const candidateToExtend = haveAllDiverged
+      ? findLowestRateCandidate(triedCandidates)
+      : bestCandidate
+    const nextCandidate = candidateToExtend?.planNextCandidate?.()
+    if (
+      !nextCandidate ||
+      triedCandidates.some(({ trial }) => trial.key === nextCandidate.trial.key)
+    )
       return { triedCandidates, bestCandidate }
-    triedCandidates.push(next)
+    triedCandidates.push(nextCandidate)
   }
 }
 
-/** Higher is better. */
+/**
+ * Scores a trial by how soon it reaches `targetLoss`, or else by its R² or accuracy.
+ * `candidate.score` says whether the averaged model or the local ones count. Higher is better.
+ */
 function scoreTrial(trial: RunRecord, candidate: TuningCandidate, targetLoss?: number): number {
   if (targetLoss !== undefined) return scoreStepsToLoss(trial.curve, targetLoss)
   return (trial.r2 ?? trial.accuracy)?.[candidate.score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY
 }
 
-const findLowestRate = (candidates: TuningCandidate[]) =>
+const findLowestRateCandidate = (candidates: TuningCandidate[]) =>
   candidates.reduce((a, b) => (b.trial.config.learningRate < a.trial.config.learningRate ? b : a))
 
 export const findBestCandidate = (row: PlannedRow, records: Records): TuningCandidate | null =>

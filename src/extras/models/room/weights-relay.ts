@@ -35,7 +35,8 @@ const RETRY_MS = 20_000
 
 /**
  * All tensors of an imported model, in the order of its graph, with the settings that identify the
- * model.
+ * model: `layers` is its architecture, and `parent` describes its file, including the weights'
+ * hash.
  */
 export interface ImportedWeights extends Pick<RunConfig, 'layers' | 'parent'> {
   values: Float32Array
@@ -128,13 +129,17 @@ export class WeightsRelay {
   /** Queues a request. It is answered only while a run with these weights is being prepared. */
   private handleRequest(requester: PeerId, body: unknown): void {
     if (Object(body).type !== 'askWeights') return
-    const { data } = requestSchema.safeParse(body)
-    if (!data)
+    const { data: request } = requestSchema.safeParse(body)
+    if (!request)
       return this.room.banPeer(requester, 'it sent a message about runs that makes no sense')
-    this.requests.set(requester, data)
+    this.requests.set(requester, request)
     this.serveRequests()
   }
 
+  /**
+   * Hands the weights to this tab's worker as its initial state. `isMoved` transfers the vectors
+   * instead of copying them.
+   */
   private giveToWorker(values: Float32Array): void {
     const { run, participates } = this.coordinator.getState()
     if (run && participates)
@@ -189,20 +194,20 @@ export class WeightsRelay {
     )
       return
     const { values } = transfer.weights
-    const end = transfer.receivedBytes + chunk.byteLength - HEADER_BYTES
-    if (end <= values.byteLength)
+    const endOffset = transfer.receivedBytes + chunk.byteLength - HEADER_BYTES
+    if (endOffset <= values.byteLength)
       new Uint8Array(values.buffer).set(new Uint8Array(chunk, HEADER_BYTES), transfer.receivedBytes)
     // The host forwards the last chunk only after this check, so that it is not banned for another
     // tab's wrong weights.
     if (
-      end > values.byteLength ||
-      (end === values.byteLength && hashWeights(values) !== readWeightsHash(transfer.weights))
+      endOffset > values.byteLength ||
+      (endOffset === values.byteLength && hashWeights(values) !== readWeightsHash(transfer.weights))
     )
       return this.room.banPeer(sender, 'it sent other weights than those of the run')
-    transfer.receivedBytes = end
-    this.coordinator.onTransferProgress(sender, 'weights', end / values.byteLength)
+    transfer.receivedBytes = endOffset
+    this.coordinator.onTransferProgress(sender, 'weights', endOffset / values.byteLength)
     this.serveRequests()
-    if (end < values.byteLength) return this.requestChunk(sender)
+    if (endOffset < values.byteLength) return this.requestChunk(sender)
     this.cachedWeights = transfer.weights
     this.giveToWorker(values)
   }

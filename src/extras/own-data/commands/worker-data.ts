@@ -26,6 +26,7 @@ import {
 import { readTables } from './tables/files.ts'
 import { findUserFiles } from './user-data.ts'
 
+/** Adds `--dataset`, and the flags that say how the cells of a table are read. */
 export const addWorkerFlags = (command: Command): Command =>
   addCellFlags(
     command.option(
@@ -39,7 +40,7 @@ export const addWorkerFlags = (command: Command): Command =>
  * the first call, and logs warnings whenever a run has a new table layout.
  */
 export async function openWorkerData(
-  { dataset, count, ...flags }: Record<string, unknown>,
+  { dataset, count: workerCount, ...flags }: Record<string, unknown>,
   printNote: (sentence: string) => void,
 ) {
   // The worker's own flags are taken out, so that only those for tables remain.
@@ -48,22 +49,22 @@ export async function openWorkerData(
     refuseTableFlags(tableFlags)
     return null
   }
-  if (count !== 1)
+  if (workerCount !== 1)
     throw new ConfigError([
       {
         field: '--count',
-        message: `got ${count}; allowed with --dataset: 1, because the data is one owner's`,
+        message: `got ${workerCount}; allowed with --dataset: 1, because the data is one owner's`,
       },
     ])
   const data = await readOwnData(String(dataset), tableFlags)
   for (const note of data.notes) printNote(note)
   let announcement: Promise<void> | undefined
-  let auditedLayout = ''
+  let checkedLayoutJson = ''
   return (tab: Tab, log: (sentence: string) => void) => {
     announcement ??= announceOwnData(tab, data)
     const { run } = tab.coordinator.getState()
-    if (run && run.config.table !== auditedLayout) {
-      auditedLayout = run.config.table
+    if (run && run.config.table !== checkedLayoutJson) {
+      checkedLayoutJson = run.config.table
       for (const warning of auditOwnData(tab, data, resolveInputFormat(run.config).layout))
         log(warning)
     }
@@ -104,10 +105,11 @@ async function readOwnData(dataset: string, tableFlags: TableFlagValues): Promis
       data: source,
     }).config,
   )
+  // `images` holds the bytes of any kind of example, including passages of text.
   const bytes = concatBytes(...parts.map(({ images }) => images))
   if (modality === 'text') return { modality, notes, passages: bytes }
   const labels = parts.flatMap((part) => Array.from(part.labels, (label) => classNames[label]))
-  const imageBytes = bytes.length / labels.length
+  const bytesPerImage = bytes.length / labels.length
   return {
     modality,
     notes,
@@ -115,7 +117,7 @@ async function readOwnData(dataset: string, tableFlags: TableFlagValues): Promis
     images: labels.map((_, i) => ({
       width: side,
       height: side,
-      data: bytes.subarray(i * imageBytes, (i + 1) * imageBytes),
+      data: bytes.subarray(i * bytesPerImage, (i + 1) * bytesPerImage),
     })),
   }
 }

@@ -37,6 +37,7 @@ export type UserDataSource = UserDataFacts & {
   notes: string[]
   /** Loads the examples. It needs the run's settings, which give the size of images. */
   load(config: RunConfig): ExamplePool | Promise<ExamplePool>
+  /** draws the images on which their mean and standard deviation are measured */
   sample?: ImageSampler
 }
 
@@ -56,7 +57,7 @@ export async function prepareUserDataRun(
   // The partition is computed once, because it does not depend on the choice of the model.
   const getPartition = async (config: RunConfig) =>
     (cachedPartition ??= partitionExamples(await source.load(config), config))
-  const validate = async (config: RunConfig) => {
+  const crossValidate = async (config: RunConfig) => {
     const sumsByWorker: bigint[][] = []
     for (const [rank, shard] of (await getPartition(config)).shards.entries())
       sumsByWorker.push(await computeValidationSums(shard, config, rank))
@@ -66,13 +67,15 @@ export async function prepareUserDataRun(
     config: baseConfig,
     notes,
     resolved: resolvedSettings,
-  } = await configureUserDataRun(source, settings, options, validate)
-  const statistics =
+  } = await configureUserDataRun(source, settings, options, crossValidate)
+  const measuredImageStatistics =
     baseConfig.imageStatistics === 'auto' &&
     source.sample &&
     (await measureImageStatistics(source.sample, baseConfig.pictureSize))
-  const config = statistics ? { ...baseConfig, imageStatistics: statistics } : baseConfig
-  if (statistics) notes.unshift(describeImageStatistics(config))
+  const config = measuredImageStatistics
+    ? { ...baseConfig, imageStatistics: measuredImageStatistics }
+    : baseConfig
+  if (measuredImageStatistics) notes.unshift(describeImageStatistics(config))
   const partition = await getPartition(config)
   return {
     ...partition,
@@ -85,24 +88,24 @@ export async function prepareUserDataRun(
 /**
  * Resolves the settings, and chooses the model for tables. This is all that a room needs, because
  * its tabs keep their own shards.
- * @param validate adds up the results of `computeValidationSums` over all owners
+ * @param crossValidate adds up the results of `computeValidationSums` over all owners
  */
 export async function configureUserDataRun(
   data: UserDataFacts,
   settings: object,
   options: ResolveOptions = {},
-  validate?: (config: RunConfig) => Promise<bigint[]>,
+  crossValidate?: (config: RunConfig) => Promise<bigint[]>,
 ) {
   let resolvedSettings = resolveConfig(settings, { ...options, data })
   const notes = describeSurprisingDefaults(data, resolvedSettings, options)
   if (
-    validate &&
+    crossValidate &&
     canChooseModel({ ...options.file?.values, ...resolvedSettings.choices }) &&
     data.modality === 'tabular' &&
     shouldCrossValidate(data.layout)
   ) {
     const { model, rows: validatedRowCount } = chooseValidatedModel(
-      await validate(resolvedSettings.config),
+      await crossValidate(resolvedSettings.config),
     )
     if (model !== resolvedSettings.config.model) {
       notes.push(
@@ -150,6 +153,7 @@ function describeSurprisingDefaults(
     return [
       `${NO_SECURE_AGGREGATION_NOTE} (a tab lacks Web Crypto, which browsers offer only over https).`,
     ]
+  // `whyNot` holds the reasons why features do not apply to this kind of data.
   const hasNoPixels = Boolean(getModality(config).whyNot.pixelSettings)
   const hasUserChosenFlipping = [origins.augment, origins.mirroring].includes('user')
   if (hasNoPixels || hasUserChosenFlipping) return []

@@ -50,6 +50,8 @@ function downscaleByArea({ width, height, data }: Pixels, side: number): Float64
   const overlaps = targetIndices.map((targetIndex, i) =>
     Math.min(side, (targetIndex + 1) * sourceSide - i * side),
   )
+  // Both arrays have a spare row or pixel at the end, which receives the empty rest of the last
+  // source pixel.
   const sums = new Float64Array(3 * side * (side + 1))
   const rowSums = new Float64Array(3 * (side + 1))
   for (let y = 0; y < sourceSide; y++) {
@@ -61,6 +63,8 @@ function downscaleByArea({ width, height, data }: Pixels, side: number): Float64
     ) {
       const opacity = bytesPerPixel === 4 ? data[sourceOffset + 3] : 255
       for (let color = 0, targetOffset = 3 * targetIndices[x]; color < 3; color++, targetOffset++) {
+        // Blends the color with white. The value is 255 times too large, which the final division
+        // undoes.
         const value = opacity * data[sourceOffset + color] + (255 - opacity) * 255
         rowSums[targetOffset] += overlaps[x] * value
         rowSums[targetOffset + 3] += (side - overlaps[x]) * value
@@ -75,8 +79,9 @@ function downscaleByArea({ width, height, data }: Pixels, side: number): Float64
 }
 
 /**
- * Scales an image to the size at which a page stores it before a run's size is known: the larger of
- * `ownImageSizes`, unless the image fits the smaller one.
+ * Scales an image to the size at which a page stores it before a run's size is known.
+ * `ownImageSizes` are the two side lengths offered for the user's images. The larger is used,
+ * unless the image fits the smaller one.
  */
 export function toStoredImage(pixels: Pixels): Uint8Array {
   const [smallSide, largeSide] = ownImageSizes

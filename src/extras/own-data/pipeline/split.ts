@@ -47,19 +47,20 @@ export function chooseHeldOutPositions(
 ): Set<number> {
   const { classNames, layout } = resolveRawDataFormat(config)
   const { labels, isTest } = examples
+  // The user's files already say which examples are for testing.
   if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
-  const { length } = labels
-  const maxCount = getModality(config).userData.settings.includes('testImages')
+  const { length: exampleCount } = labels
+  const maxHeldOutCount = getModality(config).userData.settings.includes('testImages')
     ? config.testImages / config.workers
-    : length
-  const share = Math.min(targetShare, maxCount / length)
-  const counts = countExamplesByClass(labels, classNames.length)
-  const quotas = counts.map((count) => Math.round(count * share))
+    : exampleCount
+  const share = Math.min(targetShare, maxHeldOutCount / exampleCount)
+  const classCounts = countExamplesByClass(labels, classNames.length)
+  const quotas = classCounts.map((count) => Math.round(count * share))
   // With only one or two examples of every class, all quotas round to 0. The largest class then
   // gives one.
-  if (!quotas.some((count) => count > 0)) quotas[counts.indexOf(Math.max(...counts))] = 1
-  // The held-out rows of a table do not depend on the rank, so that its owner can compare models
-  // from different runs on them.
+  if (!quotas.some((count) => count > 0)) quotas[classCounts.indexOf(Math.max(...classCounts))] = 1
+  // Only tables have a `layout`. The held-out rows of a table do not depend on the rank, so that
+  // its owner can compare models from different runs on them.
   const shuffledPositions = shuffle(
     [...labels.keys()],
     randomStream(config.seed, 'set aside', layout ? 0 : rank),
@@ -68,7 +69,7 @@ export function chooseHeldOutPositions(
     ? findFirstCopies(examples, layout)
     : null
   const groupedPositions = firstCopyPositions
-    ? takeDuplicateGroups(shuffledPositions, labels, firstCopyPositions, [...quotas], counts)
+    ? takeDuplicateGroups(shuffledPositions, labels, firstCopyPositions, [...quotas], classCounts)
     : []
   // If whole groups of duplicates cannot fill half of the quotas, duplicates are split after all.
   return new Set(
@@ -81,6 +82,8 @@ export function chooseHeldOutPositions(
 /**
  * Takes whole groups of duplicates until the quota of each class is filled, but never all of a
  * class.
+ * @param firstCopyPositions for each example, the position of the first one that equals it, which
+ * stands for the group
  * @param quotas the number of examples still to take from each class; changed in place
  */
 function takeDuplicateGroups(
@@ -115,8 +118,9 @@ function takeDuplicateGroups(
  * Splits a worker's own examples into a shard to train on and a test set, which is a fifth of each
  * class. For text, the test sets of all workers have at most `testImages` passages together,
  * because a long text would take longer to evaluate than to learn. With `heldOutImages`, the test
- * set is not used, and a validation set is taken from the rest.
- * @throws LabError `dataset` if there are none, too few, or some of unknown classes
+ * set is not used, and a validation set is taken from the rest. `images` holds the bytes of any
+ * kind of example.
+ * @throws LabError `dataset` if there are no examples, too few, or some of unknown classes
  */
 export function splitExamples(
   examples: Examples | undefined,
@@ -130,11 +134,11 @@ export function splitExamples(
   const classCount = classNames.length
   const bytesPerExample = countImageBytes(imageShape)
   const examplesNoun = getDataNouns(config.dataset).examples
-  const { length } = labels
-  if (length < MIN_EXAMPLES)
+  const { length: exampleCount } = labels
+  if (exampleCount < MIN_EXAMPLES)
     throw new LabError(
       'dataset',
-      `there are ${length || 'no'} ${examplesNoun} to learn from; each worker needs at least ${MIN_EXAMPLES} of its own`,
+      `there are ${exampleCount || 'no'} ${examplesNoun} to learn from; each worker needs at least ${MIN_EXAMPLES} of its own`,
     )
   const unknownLabel = labels.find((label) => label >= classCount)
   if (unknownLabel !== undefined)
@@ -142,10 +146,10 @@ export function splitExamples(
       'dataset',
       `there are ${examplesNoun} of class ${unknownLabel}; allowed: 0 to ${classCount - 1}`,
     )
-  if (images.length !== length * bytesPerExample)
+  if (images.length !== exampleCount * bytesPerExample)
     throw new LabError(
       'dataset',
-      `there are ${images.length} bytes for ${length} ${examplesNoun}; expected ${bytesPerExample} for each`,
+      `there are ${images.length} bytes for ${exampleCount} ${examplesNoun}; expected ${bytesPerExample} for each`,
     )
 
   const splitOff = (source: Examples, share?: number) => {

@@ -147,14 +147,15 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
         isKept: keptKeys.has(key) || isNeeded(name),
       })
     })
-  const strictResults = selectColumns(() => false)
+  const decisionsWithoutIds = selectColumns(() => false)
   // A column of years from 1 to 30 looks like row numbers. If no other column is usable, such
   // columns are kept, unless they are named like an id.
-  const results = strictResults.some((column) => 'kind' in column)
-    ? strictResults
+  const columnDecisions = decisionsWithoutIds.some((column) => 'kind' in column)
+    ? decisionsWithoutIds
     : selectColumns((name) => !isNamedAsId(name))
-  const usedColumns = results.filter((column) => 'kind' in column)
-  const leftOut = results.filter((column) => 'cause' in column)
+  // A selected column has a `kind`, and a left-out one has a `cause`.
+  const usedColumns = columnDecisions.filter((column) => 'kind' in column)
+  const leftOut = columnDecisions.filter((column) => 'cause' in column)
 
   const label = selectLabelColumn(
     nameByKey.get(labelKey) as string,
@@ -179,7 +180,9 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
       typeof label === 'string' || problem
         ? null
         : {
-            /** The selection has no version if some table was read by the legacy rules. */
+            /**
+             * The selection has no version if some table was read by the rules before version 2.
+             */
             ...(eligibleTables.every(({ version }) => version) && { version: 2 }),
             label,
             columns: usedColumns,
@@ -377,7 +380,7 @@ export function isCompatibleWithLayout(
   return rows >= MIN_TABLE_ROWS && hasClass && [label, ...columns].every(hasColumn)
 }
 
-const LABEL_NAME = /^(label|class|target|outcome|result|y)$/i
+const LABEL_NAME_PATTERN = /^(label|class|target|outcome|result|y)$/i
 
 /** Guesses the column to predict: one with a name such as "label", or else the last usable one. */
 export function guessLabelColumn({ columns }: Outline): string | null {
@@ -385,6 +388,7 @@ export function guessLabelColumn({ columns }: Outline): string | null {
     ({ kind, isId, categories }) => (kind === 'number' && !isId) || (categories?.length ?? 0) > 1,
   )
   return (
-    (usableColumns.find(({ name }) => LABEL_NAME.test(name)) ?? usableColumns.at(-1))?.name ?? null
+    (usableColumns.find(({ name }) => LABEL_NAME_PATTERN.test(name)) ?? usableColumns.at(-1))
+      ?.name ?? null
   )
 }

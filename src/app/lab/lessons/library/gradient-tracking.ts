@@ -9,7 +9,7 @@ import type { LessonInput } from '../schema.ts'
 import { createCifarEdition } from './on-cifar.ts'
 
 const configureDSum = (localSteps = 6) => ({ algorithm: { id: 'd-sum', localSteps } })
-const gtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6 } }
+const gtDsumSettings = { algorithm: { id: 'gt-dsum', localSteps: 6 } }
 
 export const gradientTrackingLesson: LessonInput = {
   id: 'gradient-tracking-2',
@@ -57,7 +57,7 @@ export const gradientTrackingLesson: LessonInput = {
       watch:
         'the consensus distance, compared with the lettered line of D-SUM, and how close the mean of the workers (bold, black or white) gets to the averaged model (thick, blue).',
       seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 81 to 93 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends lower, at 0.04 to 0.09.',
-      trials: [{ label: 'Add the tracker: GT-DSUM', config: gtDsum }],
+      trials: [{ label: 'Add the tracker: GT-DSUM', config: gtDsumSettings }],
     },
     {
       title: 'The tracker on screen',
@@ -72,7 +72,7 @@ export const gradientTrackingLesson: LessonInput = {
       links: [
         { label: 'Try it in the playground (new tab)', page: 'quadratic.html?show=tracking' },
       ],
-      trials: [{ label: 'GT-DSUM again', config: gtDsum }],
+      trials: [{ label: 'GT-DSUM again', config: gtDsumSettings }],
     },
     {
       title: 'What it costs',

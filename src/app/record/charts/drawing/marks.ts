@@ -20,14 +20,15 @@ export const LINE_MARKER_SCALE = 0.72
 export const RAW_LINE_OPACITY = 0.18
 /** Opacity of the band between the worst and the best seed. It is low because bands overlap. */
 export const BAND_OPACITY = 0.12
-const MAX_RAW_WORKERS = 8
+const MAX_WORKERS_WITH_RAW_LINES = 8
 
 /**
  * Lists the smoothed lines that also show their raw values. With many workers, only the aggregate
- * lines do, to keep the chart readable.
+ * lines (those without a `rank`) do, to keep the chart readable.
  */
 export function listRawLines(lines: readonly ChartLine[]): ChartLine[] {
-  const hasManyWorkers = lines.filter(({ rank }) => rank !== null).length > MAX_RAW_WORKERS
+  const hasManyWorkers =
+    lines.filter(({ rank }) => rank !== null).length > MAX_WORKERS_WITH_RAW_LINES
   return lines.filter(({ rank }) => rank === null || !hasManyWorkers)
 }
 
@@ -35,10 +36,10 @@ export function listRawLines(lines: readonly ChartLine[]): ChartLine[] {
  * Returns a function that says whether a worker's line has a mark at a row. The marks of different
  * workers are at different rows.
  */
-export function createMarkerFilter(rowCount: number, rank: number): (row: number) => boolean {
+export function createMarkerFilter(rowCount: number, rank: number): (rowIndex: number) => boolean {
   const interval = Math.max(1, Math.round(rowCount / MARKERS_PER_LINE))
   const offset = Math.min(interval - 1, Math.round((rank * interval) / MARKERS_PER_LINE) % interval)
-  return (row) => row % interval === offset
+  return (rowIndex) => rowIndex % interval === offset
 }
 
 /**
@@ -48,7 +49,7 @@ export function createMarkerFilter(rowCount: number, rank: number): (row: number
 export function createLetterFilter(
   pointCount: number,
   { letter }: RunLineStyle,
-): (point: number) => boolean {
+): (pointIndex: number) => boolean {
   const interval = Math.max(1, Math.ceil(pointCount / LETTERS_PER_LINE))
   // Each run gets its own offset, strictly between 0 and 1 interval. That keeps letters off the
   // left edge, where all lines meet, and off the right edge, where they would be cut off.
@@ -56,5 +57,5 @@ export function createLetterFilter(
     (runLineStyles.findIndex((lineStyle) => lineStyle.letter === letter) + 1) /
     (runLineStyles.length + 1)
   const offset = Math.floor(interval * offsetFraction)
-  return (point) => point % interval === offset
+  return (pointIndex) => pointIndex % interval === offset
 }

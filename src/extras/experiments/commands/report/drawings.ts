@@ -1,5 +1,6 @@
 /*
- * Draws the comparisons that decide a claim as a forest plot.
+ * Draws the comparisons that decide a paper's claim as a forest plot. "Points" are percentage
+ * points of accuracy.
  */
 
 import { chooseAxisTicks, toAxisFraction } from '../../../../library/index.ts'
@@ -36,13 +37,13 @@ export function drawDifferences(comparisonResults: readonly ComparisonResult[]):
   const toX = (points: number) =>
     SIDE_MARGIN + toAxisFraction(domain, false, points) * (WIDTH - 2 * SIDE_MARGIN)
   const bottom = comparisonResults.length * ROW_HEIGHT + 6
-  const axis = ticks.flatMap((tick) => [
+  const axisShapes = ticks.flatMap((tick) => [
     createLine(tick === 0 ? '#777777' : '#e4e4e4', 0.7, [toX(tick), 6], [toX(tick), bottom]),
     createText(String(tick), [toX(tick), bottom + 11], FONT_SIZE),
   ])
   // A full circle, and a hollow diamond.
   const [measuredStyle, publishedStyle] = [getFigureLineStyle(0), getFigureLineStyle(7)]
-  const rows = comparisonResults.flatMap(
+  const rowShapes = comparisonResults.flatMap(
     (
       {
         comparison: { statement, minPoints = domain[0], maxPoints = domain[1], published },
@@ -75,6 +76,6 @@ export function drawDifferences(comparisonResults: readonly ComparisonResult[]):
     title: 'Differences of accuracy, in percentage points',
     width: WIDTH,
     height: bottom + 20,
-    shapes: [...axis, ...rows],
+    shapes: [...axisShapes, ...rowShapes],
   }
 }

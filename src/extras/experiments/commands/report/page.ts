@@ -142,16 +142,18 @@ function buildSection(sweep: ReportedSweep): Section {
 
 /** Takes the configurations from the plan, for runs whose folders are missing. */
 function findPlannedConfigs(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
-  const results = new Set(runs.filter(({ purpose }) => purpose === 'result').map(({ key }) => key))
-  const planned = listPossibleCandidates(plan).flatMap((choice) => choice.runs)
+  const resultKeys = new Set(
+    runs.filter(({ purpose }) => purpose === 'result').map(({ key }) => key),
+  )
+  const plannedRuns = listPossibleCandidates(plan).flatMap((candidate) => candidate.runs)
   return new Map(
-    planned.filter(({ key }) => results.has(key)).map(({ key, config }) => [key, config]),
+    plannedRuns.filter(({ key }) => resultKeys.has(key)).map(({ key, config }) => [key, config]),
   )
 }
 
 /**
- * The benchmarks that others cite: one table of all results, and then what each of them is, and
- * where it differs.
+ * Formats the published benchmarks: one table of all results, and then for each benchmark what it
+ * is, and where the lab's runs differ from it.
  */
 function formatBenchmarks(benchmarks: readonly (ReportedSweep & { claim: Claim })[]): string {
   const rows = benchmarks.flatMap(({ claim, summary }) =>
@@ -177,7 +179,7 @@ function formatBenchmarks(benchmarks: readonly (ReportedSweep & { claim: Claim }
   ].join('\n\n')
 }
 
-const EXPLANATION = `The word after a paper is the size of its runs, as in \`lab paper --scale\`.
+const VERDICT_EXPLANATION = `The word after a paper is the size of its runs, as in \`lab paper --scale\`.
 A comparison is the difference in the averaged model's test accuracy, in percentage points, between runs with the same seed, and so with the same data, shards and starting weights.
 It *holds* if its whole 95 % confidence interval over seeds (Student's t) lies in the range that the claim expects, *does not hold* if all of it lies outside, and is *not decided* otherwise. One seed gives no interval, so it decides nothing, however large the difference.
 A speedup is the ratio of the steps that one worker and N workers need to reach a loss, and is expected to be at least N / 2.
@@ -187,13 +189,17 @@ function formatClaims(sections: readonly Section[]): string {
   const rows = sections.map(({ title, claim, comparisonResults, speedups, verdict }) => {
     const outcomes = [...comparisonResults, ...speedups]
     const holdingOutcomes = outcomes.filter((outcome) => outcome.verdict === 'holds')
-    const share =
+    const holdingCountText =
       outcomes.length > 1
         ? `: ${holdingOutcomes.length} of ${outcomes.length} comparisons hold`
         : ''
-    return [title, claim?.statement ?? '', `**${formatVerdict(verdict, claim)}**${share}`]
+    return [
+      title,
+      claim?.statement ?? '',
+      `**${formatVerdict(verdict, claim)}**${holdingCountText}`,
+    ]
   })
-  return `## Claims of the papers\n\n${formatMarkdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${EXPLANATION}`
+  return `## Claims of the papers\n\n${formatMarkdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${VERDICT_EXPLANATION}`
 }
 
 /** Marks accuracies of workers that have trained alone since their last exchange. */
@@ -253,26 +259,26 @@ function buildRowTable({
   summary: { table, runs },
   configs,
 }: ReportedSweep): [string[], string[][]] {
-  const names = listSettingNames(table)
+  const settingNames = listSettingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
   const bestRow = table.reduce((bestRow, row) =>
     (row.accuracy?.mean ?? 0) > (bestRow.accuracy?.mean ?? 0) ? row : bestRow,
   )
   // A setting that the row lacks becomes `undefined`, which distinguishes it from rows that have
   // it. Tuned settings are left out, since they differ between the row's trials.
-  const selectRow = ({ settings, tuned }: TableRow): RowSelector =>
+  const toRowSelector = ({ settings, tuned }: TableRow): RowSelector =>
     Object.fromEntries(
-      names
+      settingNames
         .filter((name) => !(tuned && Object.hasOwn(tuned, name)))
         .map((name) => [name, settings[name]]),
     )
   const endsMidRound = (row: TableRow) =>
     runs.some(({ key, settings }) => {
-      const config = matchesRow(settings, selectRow(row)) && configs.get(key)
+      const config = matchesRow(settings, toRowSelector(row)) && configs.get(key)
       return config && config.steps % stepsPerRound(config) !== 0
     })
   const header = [
-    ...names,
+    ...settingNames,
     ...(isTuned ? ['chosen, of'] : []),
     'runs',
     'averaged model',
@@ -281,14 +287,17 @@ function buildRowTable({
     'MB sent',
   ]
   const cells = table.map((row) => [
-    ...names.map((name) => formatRowValue(row.settings[name] ?? '')),
-    ...(isTuned ? [describeTuning(row, selectRow(row), runs)] : []),
+    ...settingNames.map((name) => formatRowValue(row.settings[name] ?? '')),
+    ...(isTuned ? [describeTuning(row, toRowSelector(row), runs)] : []),
     `${row.finished}${row.failed > 0 ? `, ${row.failed} failed` : ''}`,
     formatEstimate(row.accuracy),
     row === bestRow
       ? ''
       : formatDifference(
-          computePairedDifference({ plus: [selectRow(row)], minus: [selectRow(bestRow)] }, runs),
+          computePairedDifference(
+            { plus: [toRowSelector(row)], minus: [toRowSelector(bestRow)] },
+            runs,
+          ),
         ),
     `${formatEstimate(row.localAccuracy)}${endsMidRound(row) ? MID_ROUND_MARK : ''}`,
     row.sentBytes === null ? '-' : (row.sentBytes / 1e6).toFixed(1),

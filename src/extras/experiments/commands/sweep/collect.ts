@@ -30,7 +30,10 @@ export interface SweepOptions {
   plan: SweepPlan
   folder: string
   queue: SweepQueue
-  /** null if the runs are computed in this folder */
+  /**
+   * fetches the files of runs from the machines that computed them; null if the runs are computed
+   * in this folder
+   */
   artifacts: ArtifactTransfer | null
   /** finished runs from another folder, which need not be computed again */
   knownRecords: readonly RunRecord[]
@@ -67,7 +70,9 @@ export async function collectSweep(options: SweepOptions): Promise<SweepSummary>
 }
 
 class Collector {
+  /** The runs that have ended, by their keys. */
   private readonly records = new Map<string, RunRecord>()
+  /** The runs in the summary.json that an earlier sweep has left in this folder. */
   private readonly earlierRecords = new Map<string, RunRecord>()
   private readonly knownRecords: ReadonlyMap<string, RunRecord>
   private readonly queuedKeys = new Set<string>()
@@ -97,11 +102,11 @@ class Collector {
         if (state?.outcome) await this.recordEndedRun(run, state)
       }
       const machines = await queue.listMachines()
-      const { fraction, end } = this.forecast.predict(this.records, states, machines)
+      const { fraction, end: expectedEnd } = this.forecast.predict(this.records, states, machines)
       const isOver = this.listMissingRuns().length === 0
       summary = isOver
         ? this.buildSummary('finished', machines, null)
-        : this.buildSummary(signal.aborted ? 'stopped' : 'unfinished', machines, end)
+        : this.buildSummary(signal.aborted ? 'stopped' : 'unfinished', machines, expectedEnd)
       onProgress(summary, fraction)
       if (isOver || signal.aborted) break
       const pauseMs = Math.min(
@@ -116,8 +121,8 @@ class Collector {
   }
 
   /**
-   * Lists the runs without results. The final runs of a tuned row appear only once tuning has
-   * chosen its settings.
+   * Lists the runs without results. If a row of the sweep's table (one combination of settings) is
+   * tuned, its final runs appear only once tuning has chosen its settings.
    */
   private listMissingRuns(): NeededRun[] {
     return listNeededRuns(this.options.plan, this.records).filter(
@@ -182,7 +187,7 @@ class Collector {
       message: outcome?.message ?? null,
       diverged: outcome?.diverged ?? false,
     } as const
-    const lastAccuracy = failure.diverged ? await readLastAccuracy(runFolder) : null
+    const accuracyBeforeDivergence = failure.diverged ? await readLastAccuracy(runFolder) : null
     const noResults = {
       accuracy: null,
       consensusDistance: null,
@@ -191,7 +196,7 @@ class Collector {
       curve: [],
     }
     const results = isFailed
-      ? { ...failure, ...noResults, reached: lastAccuracy, steps, seconds }
+      ? { ...failure, ...noResults, reached: accuracyBeforeDivergence, steps, seconds }
       : await readFinishedResults(runFolder)
     await queue.removeRuns([key])
     if (!results) {
@@ -208,7 +213,7 @@ class Collector {
   private buildSummary(
     status: SweepSummary['status'],
     machines: Machine[],
-    end: Date | null,
+    expectedEnd: Date | null,
   ): SweepSummary {
     const { plan } = this.options
     return {
@@ -218,7 +223,7 @@ class Collector {
       notes: plan.notes,
       status,
       runCount: countRuns(plan, this.records),
-      expectedEnd: end?.toISOString() ?? null,
+      expectedEnd: expectedEnd?.toISOString() ?? null,
       machines,
       table: buildSweepTable(plan, this.records),
       runs: listNeededRuns(this.options.plan, this.records).flatMap(
@@ -246,7 +251,7 @@ class Collector {
  * The most points of a run's curve. A chart does not need more, and a thousand runs may be in one
  * file.
  */
-const MAX_POINTS = 100
+const MAX_STORED_CURVE_POINTS = 100
 
 /**
  * Reads the results in a run's folder; null unless the run is finished.
@@ -263,7 +268,11 @@ async function readFinishedResults(
 
 async function readCurve(folder: string): Promise<CurvePoint[]> {
   const evaluations = await readRunEvaluations(path.join(folder, 'metrics.jsonl'))
-  const curve = buildAveragedCurve(evaluations, (seconds) => Math.max(...seconds), MAX_POINTS)
+  const curve = buildAveragedCurve(
+    evaluations,
+    (seconds) => Math.max(...seconds),
+    MAX_STORED_CURVE_POINTS,
+  )
   return curve.map((point) => {
     const workers = evaluations.filter(({ step }) => step === point.step)
     const localAccuracy = sum(workers.map(({ accuracy }) => accuracy)) / workers.length

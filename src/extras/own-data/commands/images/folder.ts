@@ -40,7 +40,7 @@ const EXPECTED_INPUT =
 /** A generous limit for files with labels. ImageNet's words.txt has 3 MB. */
 const MAX_TABLE_BYTES = 100_000_000
 /** Files with these names count as images until they are read. */
-const IMAGE_NAME = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
+const IMAGE_NAME_PATTERN = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
 
 interface OwnerOptions {
   /**
@@ -53,8 +53,8 @@ interface OwnerOptions {
    */
   isPartitionedByOwner: boolean
   /**
-   * Whether the partition is `own-indices`. Owners are then not needed, but may still have a folder
-   * each.
+   * Whether the partition is `own-indices`, in which the user lists each worker's examples. Owners
+   * are then not needed, but may still have a folder each.
    */
   hasOwnIndices: boolean
 }
@@ -100,17 +100,19 @@ export async function listImageFolder(
   const name = path.basename(folder)
   if (isFile && (await isPackedFile(parentDirectory, name)))
     return listPackedFiles(parentDirectory, [name], [])
+  // `folder` is the path that the user has named, and `directory` is where its files can be read.
   const directory = isFile ? await unpackToTemporaryFolder(folder).catch(throwUnreadable) : folder
   const fileList = await listFiles(directory).catch(throwUnreadable)
-  const { images, others: otherFiles } = await separateImages(directory, fileList.files)
+  const { images: imagePaths, others: otherFiles } = await separateImages(directory, fileList.files)
   const hasOwnerFolders =
     isPartitionedByOwner &&
     ownersFlag === undefined &&
     !otherFiles.some((file) => path.posix.basename(file) === OWNERS_FILE)
   const classSearch = hasOwnerFolders
-    ? Promise.resolve(findClassesInOwnerFolders(images))
-    : findClasses(images, await listSideFiles(folder, directory, otherFiles)).catch(
-        (error) => (hasOwnIndices && findClassesInOwnerFolders(images)) || Promise.reject(error),
+    ? Promise.resolve(findClassesInOwnerFolders(imagePaths))
+    : findClasses(imagePaths, await listSideFiles(folder, directory, otherFiles)).catch(
+        (error) =>
+          (hasOwnIndices && findClassesInOwnerFolders(imagePaths)) || Promise.reject(error),
       )
   // Packed files are used only if the single images have fewer than two classes. Those images are
   // then no data set, but perhaps the figures of a README.
@@ -121,7 +123,7 @@ export async function listImageFolder(
       ...otherFiles
         .filter((file) => !packedFiles.has(file))
         .map((file): LeftOutFile => ({ file, reason: 'no image' })),
-      ...images.map((file): LeftOutFile => ({ file, reason: 'no label' })),
+      ...imagePaths.map((file): LeftOutFile => ({ file, reason: 'no label' })),
     ]
     if (packedFiles.size > 0)
       return listPackedFiles(directory, [...packedFiles], [...fileList.leftOut, ...unusedFiles])
@@ -132,18 +134,19 @@ export async function listImageFolder(
       'dataset',
       `${folder} does not say who owns which image; expected a folder for each owner, with one subfolder for each class, or the table ${OWNERS_FILE}`,
     )
-  const { base, hasFolders, unclassifiedPositions, labelFiles = [] } = foundClasses
+  const { base: baseFolder, hasFolders, unclassifiedPositions, labelFiles = [] } = foundClasses
   const classes = sortClasses(folder, foundClasses.classes, classOrder)
   const classNames = classes.map(({ name }) => name)
-  checkClasses(folder, classNames, images)
+  checkClasses(folder, classNames, imagePaths)
 
-  const toRelativePath = (file: string) => (base === '' ? file : file.slice(base.length + 1))
+  const toRelativePath = (file: string) =>
+    baseFolder === '' ? file : file.slice(baseFolder.length + 1)
   const files = classes.flatMap(({ positions }) =>
-    positions.map((position) => toRelativePath(images[position])),
+    positions.map((position) => toRelativePath(imagePaths[position])),
   )
   const ownersTable =
     ownersFlag ??
-    [base, '']
+    [baseFolder, '']
       .map((part) => path.posix.join(part, OWNERS_FILE))
       .find((file) => otherFiles.includes(file))
   const maxOwners = isPartitionedByOwner || hasOwnIndices ? files.length : MAX_WORKERS
@@ -161,20 +164,20 @@ export async function listImageFolder(
     classOrder.isLegacyRun ? (listedOwners?.map(({ name }) => name) ?? []) : [],
     'owners',
   )
-  const { owners, notes } =
+  const { owners, notes: ownerMergeNotes } =
     listedOwners && !classOrder.isLegacyRun
       ? mergeSimilarOwners(listedOwners)
       : { owners: listedOwners, notes: [] }
   return {
     folder,
-    base,
+    base: baseFolder,
     classes,
     hasFolders,
     files,
-    sources: files.map((file) => path.join(directory, base, file)),
+    sources: files.map((file) => path.join(directory, baseFolder, file)),
     labels: Uint8Array.from(classes.flatMap(({ positions }, label) => positions.map(() => label))),
     splits: classes.flatMap(({ positions }) =>
-      positions.map((position) => findSplit(images[position], position, foundClasses)),
+      positions.map((position) => findSplit(imagePaths[position], position, foundClasses)),
     ),
     owners,
     leftOut: [
@@ -184,7 +187,7 @@ export async function listImageFolder(
       ),
       ...unclassifiedPositions.map(
         (position): LeftOutFile => ({
-          file: images[position],
+          file: imagePaths[position],
           reason: hasFolders ? 'no class' : 'no label',
         }),
       ),
@@ -192,7 +195,7 @@ export async function listImageFolder(
     notes: [
       ...(foundClasses.notes ?? []),
       ...(classNameClash === null ? [] : [`${classNameClash}; they stay two classes`]),
-      ...notes,
+      ...ownerMergeNotes,
       ...(ownerNameClash === null
         ? []
         : [`${ownerNameClash}; this run began with two, and keeps them`]),
@@ -200,6 +203,7 @@ export async function listImageFolder(
   }
 }
 
+/** Returns the name of the split, such as `train` or `test`, that an image belongs to, or null. */
 function findSplit(
   file: string,
   position: number,
@@ -246,11 +250,11 @@ function findOwnersByFolder(files: readonly string[]): Owner[] {
 }
 
 /** Unpacks a ZIP file into a folder that is there until this process ends. */
-async function unpackToTemporaryFolder(zip: string): Promise<string> {
+async function unpackToTemporaryFolder(zipPath: string): Promise<string> {
   const root = await mkdtemp(path.join(tmpdir(), 'tabswarm-zip-'))
   process.once('exit', () => rmSync(root, { recursive: true, force: true }))
   exitOnInterrupt()
-  for await (const file of unpackZip(zip, await openRangeReader(zip))) {
+  for await (const file of unpackZip(zipPath, await openRangeReader(zipPath))) {
     const target = path.join(root, file.path)
     await mkdir(path.dirname(target), { recursive: true })
     await writeFile(target, await file.read())
@@ -279,7 +283,7 @@ async function separateImages(
   folder: string,
   files: string[],
 ): Promise<{ images: string[]; others: string[] }> {
-  const unclearFiles = files.filter((file) => !IMAGE_NAME.test(file))
+  const unclearFiles = files.filter((file) => !IMAGE_NAME_PATTERN.test(file))
   const isImage = await detectImageFiles(unclearFiles.map((file) => path.join(folder, file)))
   const otherFiles = new Set(unclearFiles.filter((_, i) => !isImage[i]))
   return { images: files.filter((file) => !otherFiles.has(file)), others: [...otherFiles].sort() }

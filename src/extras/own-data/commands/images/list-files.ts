@@ -27,10 +27,10 @@ export async function listFiles(root: string): Promise<ListedFiles> {
   const leftOut: LeftOutFile[] = []
   const realRoot = await realpath(root)
   const visitedPaths = new Set<string>()
-  let folders = ['']
+  let pendingFolders = ['']
   // Links are followed after all real folders are known, so that a folder is listed under its own
   // name and not under that of a link.
-  let links: string[] = []
+  let pendingLinks: string[] = []
 
   const readFolder = async (folder: string) => {
     const realPath = await realpath(path.join(root, folder))
@@ -41,11 +41,11 @@ export async function listFiles(root: string): Promise<ListedFiles> {
       return leftOut.push({ file: folder, reason: 'linked twice' })
     visitedPaths.add(realPath)
     for (const entry of await readdir(realPath, { withFileTypes: true })) {
-      const name = folder === '' ? entry.name : `${folder}/${entry.name}`
-      if (isSystemFile(entry.name)) leftOut.push({ file: name, reason: 'no image' })
-      else if (entry.isDirectory()) folders.push(name)
-      else if (entry.isSymbolicLink()) links.push(name)
-      else if (entry.isFile()) files.push(name)
+      const relativePath = folder === '' ? entry.name : `${folder}/${entry.name}`
+      if (isSystemFile(entry.name)) leftOut.push({ file: relativePath, reason: 'no image' })
+      else if (entry.isDirectory()) pendingFolders.push(relativePath)
+      else if (entry.isSymbolicLink()) pendingLinks.push(relativePath)
+      else if (entry.isFile()) files.push(relativePath)
     }
     if (files.length > MAX_FILES)
       throw new LabError(
@@ -55,18 +55,18 @@ export async function listFiles(root: string): Promise<ListedFiles> {
   }
   const followLink = async (link: string) => {
     const target = await stat(path.join(root, link)).catch(() => null)
-    if (target?.isDirectory()) folders.push(link)
+    if (target?.isDirectory()) pendingFolders.push(link)
     else if (target?.isFile()) files.push(link)
     else leftOut.push({ file: link, reason: 'no image' })
   }
 
-  while (folders.length + links.length > 0) {
-    const currentFolders = folders
-    const currentLinks = links.sort()
-    folders = []
+  while (pendingFolders.length + pendingLinks.length > 0) {
+    const currentFolders = pendingFolders
+    const currentLinks = pendingLinks.sort()
+    pendingFolders = []
     if (currentFolders.length > 0) for (const folder of currentFolders) await readFolder(folder)
     else {
-      links = []
+      pendingLinks = []
       for (const link of currentLinks) await followLink(link)
     }
   }

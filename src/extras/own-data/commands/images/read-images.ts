@@ -33,11 +33,11 @@ export type ImageSource = string | (() => Promise<Pixels | Uint8Array | LeftOutF
 type Size = Pick<Pixels, 'width' | 'height'>
 
 /**
- * JPEG files are decoded at this reduced size, which is many times faster, and still four times
- * what the backbone takes. Exact pixels are not needed, because JPEG decoders round differently
- * anyway.
+ * JPEG files are decoded with this side length in pixels, which is many times faster, and still
+ * four times what the pretrained backbone takes. Exact pixels are not needed, because JPEG decoders
+ * round differently anyway.
  */
-const JPEG_SIDE = 392
+const REDUCED_JPEG_SIDE = 392
 
 /**
  * Reads images of any common format, center-crops them, and scales them to a model's input shape.
@@ -49,8 +49,8 @@ export async function decodeImageFiles(
   /** scales with sharp, as `pipelineVersion` 5 does */
   isLegacy = false,
 ): Promise<DecodedImages> {
-  const imageBytes = countImageBytes(shape)
-  const images = new Uint8Array(files.length * imageBytes)
+  const bytesPerImage = countImageBytes(shape)
+  const images = new Uint8Array(files.length * bytesPerImage)
   const unreadable: DecodedImages['unreadable'] = new Map()
   const truncatedPositions: number[] = []
   const sizes: Size[] = []
@@ -63,7 +63,7 @@ export async function decodeImageFiles(
       if (channels === 1 && hasColor(pixels)) grayedCount++
     })
     if (typeof result === 'string') unreadable.set(i, result)
-    else images.set(result.image, i * imageBytes)
+    else images.set(result.image, i * bytesPerImage)
     if (typeof result !== 'string' && result.isCutOff) truncatedPositions.push(i)
     onProgress?.(++doneCount)
   })
@@ -96,28 +96,32 @@ async function decodeImage(
   if (smallPngPixels) return acceptPixels(smallPngPixels)
   // sharp is loaded here, because only runs with own images need it, and it may not be installed.
   const { default: sharp } = await import('sharp')
-  const decodeWithSharp = async (source: Sharp): Promise<Uint8Array> => {
-    const { format, width, height } = await source.metadata()
+  const decodeWithSharp = async (sharpImage: Sharp): Promise<Uint8Array> => {
+    const { format, width, height } = await sharpImage.metadata()
     // Applies the EXIF orientation.
-    source.rotate()
+    sharpImage.rotate()
     if (isLegacy)
-      source.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
+      sharpImage.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
     else if (format === 'jpeg')
-      source.resize(JPEG_SIDE, JPEG_SIDE, { fit: 'outside', withoutEnlargement: true })
-    const { data, info } = await source
+      sharpImage.resize(REDUCED_JPEG_SIDE, REDUCED_JPEG_SIDE, {
+        fit: 'outside',
+        withoutEnlargement: true,
+      })
+    const { data, info } = await sharpImage
       .toColorspace('srgb')
       .raw()
       .toBuffer({ resolveWithObject: true })
     onRead({ width, height }, { ...info, data })
     return isLegacy ? data : toModelImage({ ...info, data }, shape)
   }
-  const tryDecode = (source: Sharp) => decodeWithSharp(source).catch(() => null)
+  const tryDecode = (sharpImage: Sharp) => decodeWithSharp(sharpImage).catch(() => null)
   const completeImage = await tryDecode(sharp(file))
   if (completeImage) return { image: completeImage, isCutOff: false }
   const headerBytes =
     typeof file === 'string' ? await readFileHeader(file) : file.subarray(0, HEIC_HEADER_BYTES)
   if (isHeic(headerBytes)) return 'heic'
   const signature = String.fromCharCode(...headerBytes.subarray(0, 2))
+  // BMP files begin with these two letters.
   if (signature === 'BM') {
     const bitmap = await openBitmap(file).catch(() => null)
     const bitmapImage = bitmap && (await tryDecode(bitmap))
@@ -139,9 +143,9 @@ async function openBitmap(file: string | Uint8Array): Promise<Sharp> {
     { toRGBA: true },
   )
   // Most BMP files have no alpha channel, and are decoded as fully transparent.
-  let opacity = 0
-  for (let i = 3; i < data.length; i += 4) opacity |= data[i]
-  if (opacity === 0) for (let i = 3; i < data.length; i += 4) data[i] = 255
+  let alphaBits = 0
+  for (let i = 3; i < data.length; i += 4) alphaBits |= data[i]
+  if (alphaBits === 0) for (let i = 3; i < data.length; i += 4) data[i] = 255
   return sharp(data, { raw: { width, height, channels: 4 } })
 }
 

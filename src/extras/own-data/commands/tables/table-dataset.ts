@@ -53,23 +53,24 @@ export async function openTableDataset(
   }
   const savedConfig = resumedRun?.checkpoint.config
   const { given: givenSettings, readNumber } = await readGivenSettings(flags, savedConfig)
-  const typedFlags: TableFlagValues = Object.fromEntries(
+  const explicitFlags: TableFlagValues = Object.fromEntries(
     tableFlagNames.flatMap((flagName) =>
       flags[flagName] === undefined ? [] : [[flagName, flags[flagName]]],
     ),
   )
   // A layout from a trained model or from --table is used exactly, unless the user chooses another
-  // label. A layout from earlier settings only provides defaults for the flags.
+  // label, in which case `inheritedFlags` has none. A layout from earlier settings only provides
+  // defaults for the flags.
   const fixedLayout =
     parentModel?.layout ??
     (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
   const earlierLayout = fixedLayout ?? parseTableLayout(String(givenSettings.table ?? ''))
-  const inheritedFlags = earlierLayout ? layoutToFlagValues(earlierLayout, typedFlags) : {}
+  const inheritedFlags = earlierLayout ? layoutToFlagValues(earlierLayout, explicitFlags) : {}
   const layout = fixedLayout && inheritedFlags.label !== undefined ? fixedLayout : undefined
   const progress = createProgressLine('run')
   const source = await readTableSource(
     dataset.slice(TABLE_PREFIX.length),
-    { ...inheritedFlags, ...typedFlags },
+    { ...inheritedFlags, ...explicitFlags },
     {
       layout,
       isLegacy: layout ? !layout.version : usesLegacyPipeline(givenSettings, flags.defaults),

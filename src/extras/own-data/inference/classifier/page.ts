@@ -1,5 +1,5 @@
 import { isTextModel } from '../../../../engine/index.ts'
-import { writingTexts as words } from '../../page/text/texts.ts'
+import { writingTexts } from '../../page/text/texts.ts'
 import { isTableModel } from '../../tables/findings.ts'
 import { continueText, DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
 import { groupIntoWords, MAX_GENERATED_CHARACTERS } from '../../text/generated-words.ts'
@@ -15,9 +15,9 @@ import { setUpTablePage } from './rows.ts'
 
 // These elements must be declared before the lines below call `setUpTextPage`.
 const textArea = findElement<HTMLTextAreaElement>('textarea')
-const button = findElement<HTMLButtonElement>('#text button')
+const generateButton = findElement<HTMLButtonElement>('#text button')
 const temperatureInput = findElement<HTMLInputElement>('#text input')
-const message = findElement('#text [role=status]')
+const statusLine = findElement('#text [role=status]')
 
 const trainedModel = readModel(findElement('#model').textContent)
 if (!trainedModel) findElement('#empty').hidden = false
@@ -44,7 +44,7 @@ function setUpTextPage(trainedModel: PageModel): void {
     findElement('#credit').textContent =
       `The model has learned from these texts: ${learnedFrom.credit}.`
   } else document.title = 'What comes next?'
-  textArea.value = words.example
+  textArea.value = writingTexts.example
   findElement('#text').hidden = false
 
   const showTemperature = () => {
@@ -55,13 +55,13 @@ function setUpTextPage(trainedModel: PageModel): void {
   showTemperature()
 
   let abortController: AbortController | null = null
-  button.onclick = async () => {
+  generateButton.onclick = async () => {
     if (abortController) return abortController.abort()
     abortController = new AbortController()
-    button.textContent = words.stop
-    message.textContent = words.isWriting
+    generateButton.textContent = writingTexts.stop
+    statusLine.textContent = writingTexts.isWriting
     textArea.readOnly = true
-    const { length } = textArea.value
+    const { length: promptLength } = textArea.value
     const [seed] = crypto.getRandomValues(new Uint32Array(1))
     try {
       const characters = continueText(trainedModel, textArea.value, {
@@ -76,11 +76,13 @@ function setUpTextPage(trainedModel: PageModel): void {
         textArea.value += word
         textArea.scrollTop = textArea.scrollHeight
       }
-      message.textContent = words.done(textArea.value.length - length)
+      statusLine.textContent = writingTexts.done(textArea.value.length - promptLength)
     } catch (error) {
-      message.textContent = words.failed(error instanceof Error ? error.message : String(error))
+      statusLine.textContent = writingTexts.failed(
+        error instanceof Error ? error.message : String(error),
+      )
     }
-    button.textContent = words.start
+    generateButton.textContent = writingTexts.start
     textArea.readOnly = false
     abortController = null
   }

@@ -34,13 +34,17 @@ export interface DroppedImages {
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
 
 /**
- * With more images, the copies at the backbone's resolution would take too much memory: 29 KB each.
+ * Up to this number of images, each is also kept at the higher resolution of the pretrained
+ * backbone. With more, these copies would take too much memory: 29 KB each.
  */
 export const MAX_HIGH_RESOLUTION_IMAGES = 1_000
 
 type ScaleImage = (source: CanvasImageSource, width: number, height: number) => Uint8Array
 
-/** Replaces ZIP files by what is in them. @throws LabError `dataset` for a damaged one */
+/**
+ * Replaces ZIP files by their contents.
+ * @throws LabError `dataset` for a damaged archive
+ */
 export async function expandZipFiles(files: readonly File[]): Promise<File[]> {
   const expandedFiles: File[] = []
   // A single archive of another format is refused with advice. Among other files, it is just left

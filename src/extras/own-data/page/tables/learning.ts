@@ -32,10 +32,11 @@ export const receiveTableModel = (trainedModel: TableModel): void =>
 
 export function startTableSync(tab: Tab): void {
   syncNextTables(tab)
-  void persistSource()
+  void persistChosenFiles()
   let comparisonAbort: AbortController | null = null
   useLab.subscribe(({ run }, previous) => {
     if (run?.phase !== 'finished' || !isActive(previous.run) || previous.run.id !== run.id) return
+    // The insight store has what the workers send for display, including their last models.
     const insight = useInsight.getState()
     const [reportedModels] = insight.runId === run.id ? insight.models.values() : []
     const trainedModel = reportedModels && buildShownModel(run, reportedModels.averaged)
@@ -69,14 +70,20 @@ export const isSmallEnoughToStore = ({ files }: ChosenFiles): boolean =>
   sum(files.map(({ size }) => size)) <= MAX_STORED_BYTES
 
 /** Files are stored as bytes, because Safari's private windows store no File. */
-type StoredSource = Omit<ChosenFiles, 'files'> & { files: { name: string; bytes: ArrayBuffer }[] }
+type StoredChosenFiles = Omit<ChosenFiles, 'files'> & {
+  files: { name: string; bytes: ArrayBuffer }[]
+}
 
-async function persistSource(): Promise<void> {
-  const tabStore = new TabStore<StoredSource>(storeNames.table, tableTexts.storedDataName)
+/**
+ * Stores the user's chosen files (the table's `source`) whenever they change, and restores those
+ * from before a reload.
+ */
+async function persistChosenFiles(): Promise<void> {
+  const tabStore = new TabStore<StoredChosenFiles>(storeNames.table, tableTexts.storedDataName)
   let writeQueue = Promise.resolve()
   useOwnTable.subscribe(({ source }, previous) => {
     if (source === previous.source) return
-    const store = async () => {
+    const storeFiles = async () => {
       if (!source || !isSmallEnoughToStore(source)) return tabStore.put(null)
       const files = await Promise.all(
         source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })),
@@ -85,13 +92,13 @@ async function persistSource(): Promise<void> {
     }
     // A file that has changed on the disk cannot be read again, and an older table must not come
     // back in its place.
-    writeQueue = writeQueue.then(store).catch(() => tabStore.put(null))
+    writeQueue = writeQueue.then(storeFiles).catch(() => tabStore.put(null))
   })
-  const storedSource = await tabStore.get().catch(logIgnored('storage', 'reading a stored table'))
+  const storedFiles = await tabStore.get().catch(logIgnored('storage', 'reading a stored table'))
   const { source, progress } = useOwnTable.getState()
-  if (storedSource && !source && progress === null)
+  if (storedFiles && !source && progress === null)
     await readChosenFiles({
-      ...storedSource,
-      files: storedSource.files.map(({ name, bytes }) => new File([bytes], name)),
+      ...storedFiles,
+      files: storedFiles.files.map(({ name, bytes }) => new File([bytes], name)),
     })
 }

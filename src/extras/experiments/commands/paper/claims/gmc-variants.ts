@@ -1,7 +1,13 @@
+/*
+ * The claim that GMC beats its two variants in the paper's appendix. It has sweeps at three scales:
+ * `minutes` and `night` on two cores, and `full` as in the paper. Each comparison holds if the
+ * accuracy of `plus` minus that of `minus` is at least `minPoints` percentage points.
+ */
+
 import type { Claim } from '../claim.ts'
 import { buildFullGmcSweeps, minutesBase } from '../claim.ts'
 
-const methods = ['gmc', 'gmc-server-momentum', 'gmc-lr-residual']
+const algorithmIds = ['gmc', 'gmc-server-momentum', 'gmc-lr-residual']
 
 export const gmcVariants: Claim = {
   name: 'gmc-variants',
@@ -23,7 +29,7 @@ export const gmcVariants: Claim = {
           alpha: 0.1,
           'compressor.ratio': 0.15,
         },
-        axes: { partition: 'dirichlet', algorithm: methods },
+        axes: { partition: 'dirichlet', algorithm: algorithmIds },
       },
     ],
     night: [
@@ -38,24 +44,24 @@ export const gmcVariants: Claim = {
           alpha: 0.1,
           'compressor.ratio': 0.05,
         },
-        axes: { partition: ['iid', 'dirichlet'], algorithm: methods },
+        axes: { partition: ['iid', 'dirichlet'], algorithm: algorithmIds },
         tune: { learningRate: [0.01, 0.02] },
       },
     ],
-    full: buildFullGmcSweeps(methods),
+    full: buildFullGmcSweeps(algorithmIds),
   },
   comparisons: [
     ['iid', 'IID'],
     ['dirichlet', 'skewed'],
-  ].flatMap(([partition, data]) => [
+  ].flatMap(([partition, partitionLabel]) => [
     {
-      statement: `GMC is ahead of Algorithm 3, with momentum on the server, on ${data} data`,
+      statement: `GMC is ahead of Algorithm 3, with momentum on the server, on ${partitionLabel} data`,
       plus: [{ partition, algorithm: 'gmc' }],
       minus: [{ partition, algorithm: 'gmc-server-momentum' }],
       minPoints: 0,
     },
     {
-      statement: `GMC is ahead of Algorithm 4, with the learning rate in the residual, on ${data} data`,
+      statement: `GMC is ahead of Algorithm 4, with the learning rate in the residual, on ${partitionLabel} data`,
       plus: [{ partition, algorithm: 'gmc' }],
       minus: [{ partition, algorithm: 'gmc-lr-residual' }],
       minPoints: 0,
