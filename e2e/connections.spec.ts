@@ -74,7 +74,7 @@ test('tabs of a browser with its own settings meet, although their mDNS names ca
   try {
     const context = await browser.newContext()
     const address = `${server.url}?simulated=false`
-    const [page] = await openLinkedTabs(context, address, { count: 2, drawn: 0 })
+    const [page] = await openLinkedTabs(context, address, { count: 2, drawnCount: 0 })
     const [link] = await new Tab(page).links()
     // A host candidate would mean that the names were resolved after all, or not used.
     expect(link.measured?.way?.remote).toMatch(/^(srflx|prflx)$/)

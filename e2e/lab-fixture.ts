@@ -197,8 +197,8 @@ async function openMore(
   const beside = tabs.map(({ page }) => page)
   await openLinkedTabs(context, address, {
     count,
-    drawn: watched,
-    beside,
+    drawnCount: watched,
+    existingPages: beside,
     onPage: (page) => tabs.push(new Tab(page)),
   })
 }

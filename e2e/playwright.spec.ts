@@ -115,7 +115,11 @@ test('a script’s summary has the tab that has joined its run, as the page’s 
     const run = cluster.train({ ...tiny, steps: 100, evaluateEvery: 50 })
     await first.waitForStep(1)
     const beside = cluster.pages
-    await openTabs(first.page.context(), cluster.url, { count: 1, drawn: 0, beside })
+    await openTabs(first.page.context(), cluster.url, {
+      count: 1,
+      drawnCount: 0,
+      existingPages: beside,
+    })
     await expect.poll(async () => (await first.state()).run?.workers).toBe(3)
     await first.slowDown(0)
     const { summary } = await run

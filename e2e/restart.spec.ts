@@ -41,8 +41,9 @@ async function openBrowser(url: string, count: number): Promise<Tab[]> {
     args: chromiumFlags,
   })
   const address = `${url}?simulated=false`
-  const beside = count > 1 ? await openTabs(context, address, { count: count - 1, drawn: 0 }) : []
-  const pages = await openTabs(context, address, { count: 1, drawn: 1, beside })
+  const beside =
+    count > 1 ? await openTabs(context, address, { count: count - 1, drawnCount: 0 }) : []
+  const pages = await openTabs(context, address, { count: 1, drawnCount: 1, existingPages: beside })
   await pages[count - 1].bringToFront()
   return pages.map((page) => new Tab(page))
 }
@@ -129,7 +130,7 @@ test('a script’s run survives crashed tabs before and after its first checkpoi
 }) => {
   const cluster = await TabCluster.open(browser, {
     count: 2,
-    drawn: 0,
+    drawnCount: 0,
     lab: new URL(server.url),
     offersBackbone: false,
   })

@@ -21,7 +21,7 @@ const config = {
 const { server, browser, end } = await openLab()
 const context = await browser.newContext({ viewport: DASHBOARD_VIEWPORT })
 // Only the first tab is drawn, because people look at one tab at a time.
-const pages = await openTabs(context, server.url, { count: tabs, drawn: 1 })
+const pages = await openTabs(context, server.url, { count: tabs, drawnCount: 1 })
 
 interface Cost {
   /** time per round, or per step without computing the gradient */

@@ -206,7 +206,10 @@ async function accuracyOf(
 ): Promise<number> {
   const withItsRows = async (some: Examples): Promise<Examples> =>
     config.startFrom === 'photos'
-      ? { ...some, rows: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]) }
+      ? {
+          ...some,
+          embeddings: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]),
+        }
       : some
   const brought: Examples[] = []
   for (const own of deal(config)) brought.push(await withItsRows(own))
@@ -222,7 +225,7 @@ async function accuracyOf(
     },
   })
   if (!weights) throw new Error('the run has reported no model')
-  const { images, labels, rows } = await withItsRows(labeled(tested)(config))
+  const { images, labels, embeddings: rows } = await withItsRows(labeled(tested)(config))
   const answers = await classify(toTrainedModel(config, weights), rows ?? images)
   const right = labels.filter(
     (label, i) => answers[3 * i + label] === Math.max(...answers.subarray(3 * i, 3 * i + 3)),

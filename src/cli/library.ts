@@ -22,7 +22,7 @@ export const { simulate, join, loadModel } = createLibrary({
   startWorker(onEvent, onError, datasetsUrl) {
     const { port1, port2 } = new MessageChannel()
     const workers = [
-      { port: port2, folder: null, keepsModel: true, hasOwnFiles: datasetsUrl === '' },
+      { port: port2, folder: null, sendsModels: true, readsLocalFiles: datasetsUrl === '' },
     ]
     // As in `lab simulate`, a GPU is used only when it is asked for, because it rounds differently.
     const thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) =>

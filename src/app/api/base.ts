@@ -1,4 +1,7 @@
-/* For extras: formats, texts and storage. These need no screen, so threads can use them too. */
+/*
+ * The app's API for extras (the optional features in src/extras): formats, texts and storage.
+ * Nothing here needs a screen, so threads can use it too.
+ */
 
 export { awaitTransaction } from '../base/database.ts'
 export { listClassNames } from '../base/datasets.ts'

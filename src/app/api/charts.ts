@@ -1,4 +1,7 @@
-/* For extras: the line charts, and the arrows that show how workers disagree. */
+/*
+ * The app's API for extras (the optional features in src/extras): the line charts, and the arrows
+ * that show how workers disagree.
+ */
 
 export { accuracyChart } from '../record/charts/accuracy.ts'
 export { toPathData } from '../record/charts/drawing/frame.ts'

@@ -1,4 +1,7 @@
-/* For extras: parts of the dashboard that their own screens show too. */
+/*
+ * The app's API for extras (the optional features in src/extras): the parts of the dashboard that
+ * an extra can show on its own screens.
+ */
 
 export { buildChartsAsShown, toStableFileName } from '../dashboard/past-runs/as-shown.ts'
 export { CsvDialectItems, saveCsvTable } from '../dashboard/past-runs/CsvDialectItems.tsx'

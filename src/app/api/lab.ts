@@ -1,5 +1,6 @@
 /*
- * For extras: the page's store, its actions, and the types through which an extra joins the page.
+ * The app's API for extras (the optional features in src/extras): the page's store, its actions,
+ * and the types through which an extra plugs into the page.
  */
 
 export type { LabActions, LaunchRequest, SimulationControls } from '../lab/action-types.ts'

@@ -1,4 +1,7 @@
-/* For extras: lessons as data, and the position in them. */
+/*
+ * The app's API for extras (the optional features in src/extras): guided lessons as data, and the
+ * user's position in a lesson.
+ */
 
 export { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
 export { listLessons } from '../lab/lessons/library/index.ts'

@@ -1,4 +1,6 @@
-/* For extras: metrics and stored runs. */
+/*
+ * The app's API for extras (the optional features in src/extras): metrics and stored runs.
+ */
 
 export {
   findAwaitedNeighbor,

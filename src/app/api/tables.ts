@@ -1,5 +1,6 @@
 /*
- * For extras: tables. They have their own file here, because the start page does not need them all.
+ * The app's API for extras (the optional features in src/extras): table components. They are
+ * separate from widgets.ts, so that the start page does not load them all.
  */
 
 export { HeadedTable } from '../base/widgets/HeadedTable.tsx'

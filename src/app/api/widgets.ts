@@ -1,4 +1,7 @@
-/* For extras: the shared React components and colors. */
+/*
+ * The app's API for extras (the optional features in src/extras): shared React components and
+ * colors.
+ */
 
 export { getWorkerColor } from '../base/theme.ts'
 export { AddressProblems } from '../base/widgets/AddressProblems.tsx'

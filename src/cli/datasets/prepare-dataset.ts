@@ -128,7 +128,7 @@ function listDownloadSources(
     ? {
         folder: downloadsRoot,
         files: downloads,
-        keepsFiles: archive.hasOthers,
+        keepsFiles: archive.hasOtherDatasets,
         use: createConverter(
           'archive',
           path.join(downloadsRoot, archive.fileName),

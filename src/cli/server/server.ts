@@ -27,8 +27,8 @@ export interface ServerOptions
   /** The port to listen on; 0 takes any free one. */
   port?: number
   /**
-   * How many following ports to try if the first is taken. Those that the system reserves do not
-   * count.
+   * How many following ports to try if the first is taken. Ports that the system reserves are
+   * skipped without being counted.
    */
   extraPorts?: number
   host?: string
@@ -78,8 +78,8 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     port = 0,
     extraPorts = 0,
     host = '127.0.0.1',
-    datasets = datasetsFolder,
-    built = builtLabFolder,
+    datasets: datasetsPath = datasetsFolder,
+    built: builtPagesPath = builtLabFolder,
     certificate,
   } = options
   const {
@@ -96,19 +96,22 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
   const listener = multiplexer?.listener ?? server
   const getUrlForHost = (name: string) =>
     `${certificate ? 'https' : 'http'}://${formatUrlHost(name)}:${(listener.address() as AddressInfo).port}/`
-  const listIceServersWithRelay = (page: URL) =>
-    relay && [...(ice ?? []), ...relay.listServers(page, (listener.address() as AddressInfo).port)]
-  const settings = ({ headers }: IncomingMessage): LabSettings => ({
+  const listIceServersWithRelay = (pageUrl: URL) =>
+    relay && [
+      ...(ice ?? []),
+      ...relay.listServers(pageUrl, (listener.address() as AddressInfo).port),
+    ]
+  const getSettings = ({ headers }: IncomingMessage): LabSettings => ({
     ice: listIceServersWithRelay(new URL(`http://${headers.host}`)) ?? ice,
     address: publicHost && getUrlForHost(publicHost),
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
   const lab = createLabApp(server, {
-    datasets,
-    built,
+    datasets: datasetsPath,
+    built: builtPagesPath,
     formerAssets: options.formerAssets,
-    settings,
+    settings: getSettings,
     allow,
     offersBackbone,
     routes,
@@ -139,23 +142,25 @@ async function listenOnFirstFreePort(
   extraPorts: number,
 ): Promise<void> {
   const lastPort = port + extraPorts
-  for (let candidate = port, reservedCount = 0; ; candidate++)
+  for (let candidatePort = port, reservedCount = 0; ; candidatePort++)
     try {
-      if (extraPorts > 0) await requireFreeOnIpv6Loopback(candidate)
-      return await listenOnPort(server, host, candidate)
+      if (extraPorts > 0) await requireFreeOnIpv6Loopback(candidatePort)
+      return await listenOnPort(server, host, candidatePort)
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
       if (extraPorts > 0 && code === 'EACCES' && reservedCount < MAX_RESERVED_PORTS) {
         reservedCount++
         continue
       }
-      if (code === 'EADDRINUSE' && candidate < lastPort + reservedCount) continue
-      const range = extraPorts > 0 ? `ports ${port} to ${candidate} are` : `port ${port} is`
+      if (code === 'EADDRINUSE' && candidatePort < lastPort + reservedCount) continue
+      const range = extraPorts > 0 ? `ports ${port} to ${candidatePort} are` : `port ${port} is`
       if (code === 'EADDRINUSE')
         throw new ServerError(`${range} taken; choose another with --port.`, { cause: error })
       if (code === 'EACCES')
-        throw new ServerError(`${range} ${explainRefusedPort(candidate)}`, { cause: error })
-      throw new ServerError(`cannot listen on ${host}:${candidate}: ${message}`, { cause: error })
+        throw new ServerError(`${range} ${explainRefusedPort(candidatePort)}`, { cause: error })
+      throw new ServerError(`cannot listen on ${host}:${candidatePort}: ${message}`, {
+        cause: error,
+      })
     }
 }
 
@@ -170,8 +175,9 @@ function listenOnPort(server: Server, host: string, port: number): Promise<void>
 }
 
 /**
- * Browsers try `::1` first for `localhost`, so a program that has the port there would answer in
- * the lab's place. Other errors mean that this computer has no IPv6.
+ * Checks that no other program listens on this port of `::1`. Browsers try `::1` first for
+ * `localhost`, so such a program would answer in the lab's place. Errors other than EADDRINUSE mean
+ * that this computer has no IPv6, and are ignored.
  * @throws Error with the code EADDRINUSE
  */
 async function requireFreeOnIpv6Loopback(port: number): Promise<void> {
@@ -206,8 +212,8 @@ function formatUrlHost(host: string): string {
 const createRoomSecret = (): string => randomBytes(16).toString('hex')
 
 /**
- * Reads the secret from a file, or creates both, so that old and new tabs still find each other
- * after a restart of the lab.
+ * Reads the room secret from a file. If there is none, creates a secret and stores it. The secret
+ * then survives a restart of the lab, so that old and new tabs still find each other.
  */
 export async function loadOrCreateRoomSecret(file = roomSecretFile): Promise<string> {
   const storedSecret = await readFile(file, 'utf8').catch(() => '')

@@ -1,4 +1,6 @@
-/* Answers a page's request for tabswarm.json, which says how it reaches other tabs. */
+/*
+ * Serves tabswarm.json, the settings that tell a page of the lab how to reach other tabs.
+ */
 
 import type { IncomingMessage } from 'node:http'
 import { type Request, Router } from 'express'
@@ -12,8 +14,9 @@ import {
 import { type StunResponder, startStunResponder } from './stun-responder.ts'
 
 /**
- * Creates the route. Pages on this computer also get the URL of the lab's own STUN server. That
- * starts at their first request, so a lab that does not listen on a loopback address has none.
+ * Creates the route. Pages on this computer also get the URL of the lab's own STUN server. The STUN
+ * server starts at the first request of such a page, so a lab that does not listen on a loopback
+ * address never starts one.
  */
 export function createSettingsRoute(findSettings: (request: IncomingMessage) => LabSettings) {
   let stunPromise: Promise<StunResponder | null> | undefined
@@ -30,7 +33,10 @@ export function createSettingsRoute(findSettings: (request: IncomingMessage) => 
   return { router, close: async () => (await stunPromise)?.close() }
 }
 
-/** A reverse proxy connects from this computer too, but for pages that are elsewhere. */
+/**
+ * Returns whether the requesting page runs on this computer. Forwarded requests do not count: a
+ * reverse proxy connects from this computer, but its pages run elsewhere.
+ */
 function isFromThisComputer({ socket, hostname, headers }: Request): boolean {
   const isForwarded = 'x-forwarded-for' in headers || 'forwarded' in headers
   const isOverLoopback = /^(::1$|(::ffff:)?127\.)/.test(socket.localAddress ?? '')

@@ -23,12 +23,14 @@ export class Visitors {
   /** Records a tab's report, and returns the most active other room that is open to newcomers. */
   recordPresence(presence: Presence, nowMs = performance.now()): SuggestedRoom | null {
     const { presenceByTab } = this
+    /** Deleting first moves the tab to the end of the map, which keeps the oldest report first. */
     presenceByTab.delete(presence.tab)
     if (presence.doing !== 'leaving') presenceByTab.set(presence.tab, { ...presence, atMs: nowMs })
     const tabsByRoom = new Map<string, Presence[]>()
     for (const report of presenceByTab.values()) {
-      if (nowMs - report.atMs > PRESENCE_TIMEOUT_MS || presenceByTab.size > MAX_SIGNALING_CLIENTS)
-        presenceByTab.delete(report.tab)
+      const hasExpired = nowMs - report.atMs > PRESENCE_TIMEOUT_MS
+      const hasTooManyTabs = presenceByTab.size > MAX_SIGNALING_CLIENTS
+      if (hasExpired || hasTooManyTabs) presenceByTab.delete(report.tab)
       else {
         const tabs = tabsByRoom.get(report.room) ?? []
         tabs.push(report)
@@ -40,6 +42,7 @@ export class Visitors {
       .filter(([, tabs]) => tabs.every(({ doing }) => doing !== 'wants no company'))
       .map(([room, tabs]) => ({
         room,
+        /** All tabs of one browser count as one person. */
         people: new Set(tabs.flatMap(({ browser }) => browser ?? [])).size,
         isTraining: tabs.some(({ doing }) => doing === 'training'),
       }))

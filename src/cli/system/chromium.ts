@@ -1,6 +1,6 @@
 /*
- * Starts Chromium for the commands, and tells other programs how to. setup/chromium.mjs has the
- * flags.
+ * Starts Chromium for the commands, and provides its launch options to other programs. Chromium's
+ * flags are defined in setup/chromium.mjs.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,7 +11,7 @@ import type { BrowserChoice, LaunchOptions } from '../../library/playwright.d.ts
 
 export const SOFTWARE_GPU_HELP = "give WebGPU Chromium's software adapter, even if there is a GPU"
 
-/** A blank page takes less than a second. */
+/** How long to wait for Chromium to draw a blank page, which normally takes less than a second. */
 const FIRST_FRAME_TIMEOUT_MS = 10_000
 
 /** No Chromium could be started. */
@@ -62,7 +62,8 @@ export async function launchChromium(
   { outlivesSignals = false, options = getChromiumLaunchOptions(choice) } = {},
 ): Promise<Browser> {
   const browser = await launch(options, outlivesSignals)
-  if (!options.args.includes('--use-angle=vulkan') || (await canDrawPage(browser))) return browser
+  const usesVulkan = options.args.includes('--use-angle=vulkan')
+  if (!usesVulkan || (await canDrawPage(browser))) return browser
   console.error(
     'Chromium hangs on this machine’s Vulkan driver, so it starts again without the GPU. --software-gpu saves this wait.',
   )

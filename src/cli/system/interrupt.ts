@@ -1,10 +1,13 @@
 import { isatty } from 'node:tty'
 
 /**
- * npm passes on a SIGTERM that its whole process group has got, so one can arrive twice within this
- * time.
+ * When a whole process group gets SIGTERM, npm also forwards the signal, so this process gets it
+ * twice. A second SIGTERM within this time counts as such a duplicate.
  */
 const DUPLICATE_SIGTERM_MS = 1_000
+const PARENT_POLL_MS = 200
+const STDOUT_FD = 1
+const STDERR_FD = 2
 const originalParentPid = process.ppid
 
 /**
@@ -21,18 +24,17 @@ export function createInterruptSignal(): AbortSignal {
     setTimeout(() => process.off('SIGTERM', stop), DUPLICATE_SIGTERM_MS).unref()
   }
   process.once('SIGINT', stop).on('SIGTERM', stop)
-  // npm signals only the shell between it and this process, and dash dies of that without passing
-  // it on. So under npm, a change of the parent process counts as an interrupt.
+  // npm starts this process through a shell, and sends signals only to that shell. The shell dash
+  // exits without forwarding them. So under npm, a change of the parent counts as an interrupt.
   const isUnderNpm = ['lab', 'npx'].includes(process.env.npm_lifecycle_event ?? '')
-  const parentWatcher = isUnderNpm
-    ? setInterval(
-        () => process.ppid !== originalParentPid && !controller.signal.aborted && stop(),
-        200,
-      ).unref()
-    : undefined
-  // Node forgets that nohup has told it to ignore this signal. But nohup also takes the output away
-  // from the terminal.
-  process.on('SIGHUP', isatty(1) || isatty(2) ? stop : () => clearInterval(parentWatcher))
+  const stopIfOrphaned = () => {
+    if (process.ppid !== originalParentPid && !controller.signal.aborted) stop()
+  }
+  const parentWatcher = isUnderNpm ? setInterval(stopIfOrphaned, PARENT_POLL_MS).unref() : undefined
+  // Node does not inherit nohup's instruction to ignore SIGHUP. But nohup also redirects the output,
+  // so a process that does not write to a terminal keeps running, even once its parent is gone.
+  const writesToTerminal = isatty(STDOUT_FD) || isatty(STDERR_FD)
+  process.on('SIGHUP', writesToTerminal ? stop : () => clearInterval(parentWatcher))
   return controller.signal
 }
 

@@ -11,7 +11,8 @@ export function openBrowser(
 ): void {
   const command = findBrowserCommand(platform, env)
   if (!command) return
-  const child = spawn(command[0], [...command.slice(1), url], { stdio: 'ignore', detached: true })
+  const [program, ...args] = command
+  const child = spawn(program, [...args, url], { stdio: 'ignore', detached: true })
   child.on('error', logIgnored('system', 'opening the browser'))
   child.unref()
 }

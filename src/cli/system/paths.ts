@@ -29,14 +29,10 @@ export const startFolder = process.cwd()
  * puts the user's folder into INIT_CWD. Other programs that npm starts pass INIT_CWD on, so it only
  * counts if the npm script is `lab` or `demo`.
  */
-export const userFolder =
-  (['lab', 'demo'].includes(process.env.npm_lifecycle_event ?? '') &&
-    startFolder === path.resolve(projectFolder) &&
-    process.env.INIT_CWD) ||
-  startFolder
+export const userFolder = findUserFolder()
 /**
  * The beginning of a command that works when it is pasted into the user's terminal, such as
- * `node scripts/lab.mjs`. A fresh PowerShell refuses `npm`.
+ * `node scripts/lab.mjs`. It avoids `npm`, which PowerShell refuses to run by default.
  */
 export const terminalCommand = findCommandForTerminal()
 /**
@@ -70,8 +66,15 @@ export const tuningsFolder = path.join(persistentFolder, 'autotuning')
 export const emptyDatabaseFolder = path.join(persistentFolder, 'empty-database')
 /** Key and certificate of the lab on the local network. */
 export const lanCertificateFile = path.join(persistentFolder, 'lan-certificate.pem')
-/** The secret of rooms whose address contains none. */
+/** The default secret that admits tabs to a room, for links that contain no secret. */
 export const roomSecretFile = path.join(persistentFolder, 'room-secret')
+
+function findUserFolder(): string {
+  const isNpmScript = ['lab', 'demo'].includes(process.env.npm_lifecycle_event ?? '')
+  const isInProjectFolder = startFolder === path.resolve(projectFolder)
+  if (isNpmScript && isInProjectFolder && process.env.INIT_CWD) return process.env.INIT_CWD
+  return startFolder
+}
 
 function findCommandForTerminal(): string {
   // A package lies in the node_modules of the project that installed it, whose package.json is two

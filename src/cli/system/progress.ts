@@ -16,6 +16,7 @@ export interface ProgressLine {
 
 const LOG_FRACTION_STEP = 0.25
 const BAR_WIDTH = 24
+const DEFAULT_COLUMNS = 80
 const DRAW_EVERY_MS = 125
 const MAX_SILENCE_MS = 8_000
 
@@ -53,7 +54,7 @@ function createTerminalLine(title: string, stream: NodeJS.WriteStream): Progress
       const text = `${title}: ${stage} ${bar} ${Math.floor(fraction * 100)} % ${detail}`
       clear()
       // Only one row can be cleared, so the text must not wrap.
-      stream.write(text.slice(0, (stream.columns || 80) - 1))
+      stream.write(text.slice(0, (stream.columns || DEFAULT_COLUMNS) - 1))
     },
     print: replaceLine,
     finish: (message) => replaceLine(`${title}: ${message}`),
@@ -65,17 +66,17 @@ function createLogLines(
   stream: NodeJS.WriteStream,
   maxSilenceMs: number,
 ): ProgressLine {
-  let writtenQuarter = ''
+  let writtenMilestone = ''
   let writtenAtMs = 0
   return {
     update(stage, fraction, detail = '') {
-      const quarter = `${stage} ${Math.floor(fraction / LOG_FRACTION_STEP)}`
-      if (quarter === writtenQuarter && performance.now() - writtenAtMs < maxSilenceMs) return
-      writtenQuarter = quarter
+      const milestone = `${stage} ${Math.floor(fraction / LOG_FRACTION_STEP)}`
+      if (milestone === writtenMilestone && performance.now() - writtenAtMs < maxSilenceMs) return
+      writtenMilestone = milestone
       writtenAtMs = performance.now()
-      stream.write(
-        `${title}: ${stage}${fraction > 0 ? ` ${Math.floor(fraction * 100)} %` : ''}${detail ? ` (${detail})` : ''}\n`,
-      )
+      const percentText = fraction > 0 ? ` ${Math.floor(fraction * 100)} %` : ''
+      const detailText = detail ? ` (${detail})` : ''
+      stream.write(`${title}: ${stage}${percentText}${detailText}\n`)
     },
     print: (message) => void stream.write(`${message}\n`),
     finish: (message) => void stream.write(`${title}: ${message}\n`),

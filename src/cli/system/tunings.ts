@@ -11,6 +11,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { logIgnored, TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
+const LOCK_POLL_MS = 100
+
 const getTuningFile = (key: string) =>
   path.join(tuningsFolder, `${createHash('sha256').update(key).digest('hex').slice(0, 16)}.json`)
 
@@ -28,7 +30,7 @@ async function writeTuning(key: string, tuning: object): Promise<void> {
 async function acquireTuningLock(): Promise<() => void> {
   const lockFile = path.join(tuningsFolder, 'turn')
   await mkdir(tuningsFolder, { recursive: true })
-  for (; ; await sleep(100))
+  for (; ; await sleep(LOCK_POLL_MS))
     try {
       await writeFile(lockFile, '', { flag: 'wx' })
       return () =>
@@ -57,8 +59,8 @@ export const tabTuningCache = {
   read: async (): Promise<Record<string, unknown>> =>
     (await readTuning('tabs').catch(() => null))?.tunings ?? {},
   /**
-   * Stores the results that differ from `knownTunings`. Other processes may have stored theirs
-   * since those were read.
+   * Adds the results that differ from `knownTunings` to the cache. The cache is read again first,
+   * because other processes may have added results in the meantime.
    */
   async addNew(
     currentTunings: Record<string, unknown>,

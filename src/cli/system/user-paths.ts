@@ -60,14 +60,14 @@ export function resolveInputPath(text: string): string {
 }
 
 /**
- * Returns the files and folders that `*.png` or `photo ?.jpg` matches, in natural order. The shells
- * of Windows leave this to programs.
- * @throws InvalidArgumentError if there are none
+ * Returns the files and folders that a pattern such as `*.png` or `photo ?.jpg` matches, in natural
+ * order. The shells of Windows do not expand wildcards themselves.
+ * @throws InvalidArgumentError if nothing matches
  */
 function expandInputGlob(text: string): string[] {
   const filePath = expandHome(text)
   if (!/[*?]/.test(filePath) || existsSync(filePath)) return [resolveInputPath(text)]
-  // Brackets and the like are ordinary characters in the names of photos.
+  // Only * and ? are wildcards. Other glob characters are escaped, because file names contain them.
   const toGlobPattern = (filePath: string) =>
     filePath
       .split(path.sep)
@@ -118,6 +118,7 @@ function findPathResolver(parameter: Option | Argument): ((text: string) => stri
       const [prefix] = USER_DATA_PREFIX.exec(text) ?? []
       return prefix === undefined ? text : `${prefix}${resolveInputPath(text.slice(prefix.length))}`
     }
-  if (!/<[^>]*(file|folder|image)/.test(usage)) return null
+  const hasPathPlaceholder = /<[^>]*(file|folder|image)/.test(usage)
+  if (!hasPathPlaceholder) return null
   return flag && OUTPUT_FLAGS.includes(flag) ? expandHome : resolveInputPath
 }

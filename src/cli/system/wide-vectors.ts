@@ -8,8 +8,8 @@ import { SetupError } from '../../../setup/index.mjs'
 import { hasWideKernels } from '../../../setup/kernels.mjs'
 
 /**
- * V8 calls this experimental, so it is used only in the versions of Node in which the kernels were
- * tested with it (docs/benchmarks.md).
+ * The fusion is experimental in V8, so it is used only in the versions of Node in which the kernels
+ * were tested with it (docs/benchmarks.md).
  */
 const TESTED_NODE_VERSIONS = [22, 24, 26]
 
@@ -23,7 +23,7 @@ export function canUseWideSimd({ arch, version, env, config }: Machine): boolean
   const switchValue = env.TABSWARM_WIDE_VECTORS || '1'
   if (switchValue !== '0' && switchValue !== '1')
     throw new SetupError(`TABSWARM_WIDE_VECTORS: got "${switchValue}"; allowed: 0, 1`)
-  // Node is built without the flag for macOS, and so were the first releases of Node 22.
+  // V8's flag for the fusion is missing in Node for macOS, and in the first releases of Node 22.
   const hasFlag = Boolean(Reflect.get(config.variables, 'v8_enable_wasm_simd256_revec'))
   return (
     switchValue === '1' &&

@@ -1,7 +1,8 @@
 /*
- * When a tab of a scripted run crashes, the others would train on without its data. Instead, all
- * tabs are opened again, and continue from the common checkpoint in their browser's storage, or
- * else from the checkpoint in the run's folder.
+ * Recovers a run that a script drives in browser tabs, after one of the tabs has crashed. The other
+ * tabs would train on without the crashed tab's data. Instead, all tabs are opened again. They
+ * continue from their common checkpoint in the browser's storage, or else from the checkpoint in
+ * the run's folder on disk.
  */
 
 import type { Page } from 'playwright'
@@ -26,7 +27,10 @@ export class CrashRecovery {
   private recoveryCount = 0
   private readonly startedAtMs = performance.now()
 
-  /** @param initialWorkers what the run began with, if it was resumed or has a trained model */
+  /**
+   * @param initialWorkers the workers' states at the start, if the run was resumed or began from a
+   * trained model
+   */
   constructor(
     private readonly tabs: ReopenableTabs,
     private readonly follower: RunFollower,
@@ -35,8 +39,9 @@ export class CrashRecovery {
   ) {}
 
   /**
-   * Whether a tab has crashed in a run that can recover. With differential privacy or secure
-   * aggregation, no round may be sent twice, and new tabs would lack the user's own data.
+   * Whether a tab has crashed, and the run can recover. Runs with differential privacy or secure
+   * aggregation cannot, because they must not send a round twice. Runs on the user's own data
+   * cannot, because new tabs would lack that data.
    */
   get shouldRecover(): boolean {
     return (
@@ -66,9 +71,10 @@ export class CrashRecovery {
     if (!workersOnDisk && elapsedMs > MAX_REPEATED_MS)
       throw new TabsError(`a tab crashed, and the run has no checkpoint. ${OUT_OF_MEMORY_ADVICE}`)
     const savedWorkers = workersOnDisk ?? this.initialWorkers
+    const firstWorker = await readSavedWorker(savedWorkers, 0)
     return {
       type: 'restart',
-      step: (await readSavedWorker(savedWorkers, 0))?.steps ?? 0,
+      step: firstWorker?.steps ?? 0,
       saved: savedWorkers,
     }
   }

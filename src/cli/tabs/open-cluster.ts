@@ -47,16 +47,16 @@ export const launch: typeof publicApi.launch = async (choice) =>
 export const openCluster: typeof publicApi.openCluster = async (browser, options = {}) => {
   checkBrowser(browser)
   checkOptions(options, ['tabs', 'lab', 'drawnTabs', 'signal'])
-  const { tabs = DEFAULT_TABS, drawnTabs = 1, signal } = options
-  checkCount('tabs', tabs, MAX_WORKERS)
-  checkCount('drawnTabs', drawnTabs, tabs)
-  const lab = options.lab === undefined ? undefined : parseLabUrl(options.lab)
+  const { tabs: tabCount = DEFAULT_TABS, drawnTabs = 1, signal } = options
+  checkCount('tabs', tabCount, MAX_WORKERS)
+  checkCount('drawnTabs', drawnTabs, tabCount)
+  const labUrl = options.lab === undefined ? undefined : parseLabUrl(options.lab)
   signal?.throwIfAborted()
-  if (!lab && !isPackage) await setUp({ build: true, stream: process.stderr })
+  if (!labUrl && !isPackage) await setUp({ build: true, stream: process.stderr })
   const cluster = await TabCluster.open(browser, {
-    count: tabs,
-    drawn: drawnTabs,
-    lab,
+    count: tabCount,
+    drawnCount: drawnTabs,
+    lab: labUrl,
     offersBackbone: true,
     signal,
   })
@@ -66,9 +66,10 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
     return cluster.close()
   }
   /**
-   * Settles when the tabs are free again. A run whose loop was left still takes a moment to stop.
+   * Settles when all earlier runs have ended. A run whose event loop the caller has left with
+   * `break` still takes a moment to stop.
    */
-  let earlierRuns: Promise<unknown> = Promise.resolve()
+  let allRunsEnded: Promise<unknown> = Promise.resolve()
 
   async function train(
     settings: Settings | undefined,
@@ -76,13 +77,17 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
     signal: AbortSignal,
   ): Promise<publicApi.ClusterResult> {
     cluster.checkOpen()
-    const { config, notes, saved } = await planWithSettings(settings, (choices, options) =>
+    const {
+      config,
+      notes,
+      saved: savedWorkers,
+    } = await planWithSettings(settings, (choices, options) =>
       resolveWithNotes(setWorkersToTabs(choices, cluster.pages.length), options),
     )
     printWarnings(notes)
     // A lab that is already running prepares its own data sets.
-    if (!lab) await prepareData(config, emit, AbortSignal.any([signal, closeController.signal]))
-    const { summary, model } = await cluster.train(config, { onEvent: emit, signal }, saved)
+    if (!labUrl) await prepareData(config, emit, AbortSignal.any([signal, closeController.signal]))
+    const { summary, model } = await cluster.train(config, { onEvent: emit, signal }, savedWorkers)
     signal.throwIfAborted()
     return { summary: { ...summary, notes }, model: model && loadModel(model) }
   }
@@ -95,9 +100,11 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
     train(settings, options = {}) {
       checkOptions(options, ['signal'])
       return createRunHandle((emit, signal) => {
-        const previousRuns = earlierRuns
-        const result = raceWithAbort(previousRuns, signal).then(() => train(settings, emit, signal))
-        earlierRuns = Promise.allSettled([previousRuns, result])
+        const previousRunsEnded = allRunsEnded
+        const result = raceWithAbort(previousRunsEnded, signal).then(() =>
+          train(settings, emit, signal),
+        )
+        allRunsEnded = Promise.allSettled([previousRunsEnded, result])
         return result
       }, options.signal)
     },
@@ -132,20 +139,20 @@ async function prepareData(
 }
 
 function checkBrowser(browser: Browser): void {
-  const allowed = 'an open browser of Playwright, as from await launch()'
+  const allowedText = 'an open browser of Playwright, as from await launch()'
   if (typeof browser?.newContext !== 'function')
     throw createArgumentError(
       'browser',
       browser instanceof Promise ? 'a promise' : browser,
-      allowed,
+      allowedText,
     )
-  if (!browser.isConnected()) throw createArgumentError('browser', 'a closed browser', allowed)
+  if (!browser.isConnected()) throw createArgumentError('browser', 'a closed browser', allowedText)
 }
 
 function checkOptions(options: object, allowedNames: string[]): void {
-  const allowed = `an object with ${allowedNames.join(', ')}`
+  const allowedText = `an object with ${allowedNames.join(', ')}`
   if (typeof options !== 'object' || options === null || Array.isArray(options))
-    throw createArgumentError('options', options, allowed)
+    throw createArgumentError('options', options, allowedText)
   for (const [name, value] of Object.entries(options)) {
     if (!allowedNames.includes(name))
       throw createArgumentError('options', name, allowedNames.join(', '))

@@ -1,6 +1,7 @@
 /*
- * Opens tabs of the lab with Playwright, and waits until they are connected to each other in their
- * room. Commands, end-to-end tests and benchmarks all use this.
+ * Opens tabs of the lab with Playwright, and waits until they are linked (connected over WebRTC) in
+ * their room, the group of tabs that train together. Commands, end-to-end tests and benchmarks all
+ * use this.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -32,8 +33,8 @@ export const readPageState = (page: Page): Promise<AutomationState | undefined> 
   page.evaluate(() => window.lab?.state())
 
 /**
- * Counts the tabs to which a tab is connected, including itself. The result is 0 before its room is
- * open, when it cannot start a run.
+ * Counts the tabs to which a tab is connected, including itself. Returns 0 until the tab's room is
+ * open, because the tab cannot start a run before that.
  */
 export const countLinkedTabs = (state?: AutomationState): number =>
   state?.room.phase === 'open' ? state.room.members.filter(({ link }) => link === 'open').length : 0
@@ -41,9 +42,9 @@ export const countLinkedTabs = (state?: AutomationState): number =>
 export interface OpenTabsOptions {
   count: number
   /** How many of the new tabs draw their dashboard. */
-  drawn: number
+  drawnCount: number
   /** The tabs that are already in the room. */
-  beside?: readonly Page[]
+  existingPages?: readonly Page[]
   /** Called before a page loads, with the number of those opened before it. */
   onPage?(page: Page, openedCount: number): void
   signal?: AbortSignal
@@ -60,13 +61,13 @@ export async function openTabs(
   address: string,
   options: OpenTabsOptions,
 ): Promise<Page[]> {
-  const { count, drawn, beside = [], onPage, signal } = options
-  const pages = [...beside]
+  const { count, drawnCount, existingPages = [], onPage, signal } = options
+  const pages = [...existingPages]
   for (let openedCount = 0; openedCount < count; openedCount++) {
     const page = await context.newPage()
     pages.push(page)
     onPage?.(page, openedCount)
-    if (openedCount >= drawn) await hidePage(page)
+    if (openedCount >= drawnCount) await hidePage(page)
     await forwardDebugLog(page, pages.length)
     await loadPage(page, address)
     await waitForLinks([page], pages.length, signal)
@@ -138,8 +139,9 @@ export async function waitForLinks(
 }
 
 /**
- * Extracts `net::ERR_CONNECTION_REFUSED` from `page.goto: net::ERR_CONNECTION_REFUSED at
- * http://...`, which a log follows.
+ * Extracts the reason from an error of Playwright, without the call's name, the URL and the call
+ * log. For example, `page.goto: net::ERR_CONNECTION_REFUSED at http://...` gives
+ * `net::ERR_CONNECTION_REFUSED`.
  */
 export function extractPlaywrightReason(error: unknown): string {
   const [line] = getErrorMessage(error).split('\n')

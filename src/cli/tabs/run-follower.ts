@@ -9,14 +9,14 @@ import { readPageState, TabsError } from './pages.ts'
 
 export class RunFollower {
   runId: string | null = null
-  /** When the followed page was loaded. After a reload, it lacks metrics. */
+  /** When the followed page was loaded. A change means a reload, which loses the page's metrics. */
   private loadedAtMs: number | null = null
   private readEventCount = 0
-  private hasSwitched = false
-  /** After a crash, the workers repeat steps whose events have been passed on. */
-  private isRepeating = false
-  /** For each type of event and each worker: how far its events have been passed on. */
-  private readonly positions = new Map<string, number>()
+  private hasSwitchedTabs = false
+  /** True after a crash, while the workers repeat steps whose events were already passed on. */
+  private isRepeatingSteps = false
+  /** For each type of event and each worker: the position of the last event that was passed on. */
+  private readonly lastPositionByKey = new Map<string, number>()
 
   constructor(
     public page: Page,
@@ -39,7 +39,7 @@ export class RunFollower {
   /** Follows the run that continues this one in new tabs. */
   followContinuation(page: Page): void {
     this.previousRunId = this.runId ?? this.previousRunId
-    this.isRepeating = true
+    this.isRepeatingSteps = true
     this.switchTo(page)
   }
 
@@ -47,15 +47,15 @@ export class RunFollower {
     this.page = page
     this.loadedAtMs = null
     this.readEventCount = 0
-    this.hasSwitched = true
+    this.hasSwitchedTabs = true
   }
 
   private async readPage() {
     const { loadedAtMs, state, events } = await this.page.evaluate(
-      (from) => ({
+      (firstEventIndex) => ({
         loadedAtMs: performance.timeOrigin,
         state: window.lab.state(),
-        events: window.lab.metrics(from),
+        events: window.lab.metrics(firstEventIndex),
       }),
       this.readEventCount,
     )
@@ -68,10 +68,10 @@ export class RunFollower {
     this.runId = run.id
     this.readEventCount += events.length
     const newEvents = events.filter((event) => this.recordIfNew(event))
-    if (newEvents.some(({ type }) => type === 'step')) this.isRepeating = false
+    if (newEvents.some(({ type }) => type === 'step')) this.isRepeatingSteps = false
     // While steps are repeated, the run is reported as preparing, so that no checkpoint is taken.
-    // It would not match the metrics that have been written.
-    const phase = this.isRepeating && run.phase === 'running' ? 'preparing' : run.phase
+    // Such a checkpoint would be behind the metrics that have already been written.
+    const phase = this.isRepeatingSteps && run.phase === 'running' ? 'preparing' : run.phase
     return { ...run, phase, events: newEvents }
   }
 
@@ -90,17 +90,22 @@ export class RunFollower {
   }
 
   /**
-   * Records an event's position, and returns whether it is new. Another tab has the same events in
-   * another order, but those of one type and worker are in order.
+   * Records an event's position, and returns whether the event is new. Another tab has the same
+   * events in another order, but the events of one type and worker are always in order.
    */
   private recordIfNew(event: MetricEvent): boolean {
     const { key, position } = locateEvent(event)
-    if (this.hasSwitched && position <= (this.positions.get(key) ?? -1)) return false
-    this.positions.set(key, position)
+    if (this.hasSwitchedTabs && position <= (this.lastPositionByKey.get(key) ?? -1)) return false
+    this.lastPositionByKey.set(key, position)
     return true
   }
 }
 
+/**
+ * Returns the key of the sequence to which an event belongs, and its position in that sequence.
+ * Most events are ordered by their training step. A `view` event numbers a change of the run's
+ * members, and a `refused` event counts the messages refused from one sender for one reason.
+ */
 function locateEvent(event: MetricEvent): { key: string; position: number } {
   const key = `${event.type} ${event.rank}`
   if (event.type === 'finished') return { key, position: event.steps }

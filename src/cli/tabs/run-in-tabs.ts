@@ -22,19 +22,19 @@ import { TabCluster } from './tab-cluster.ts'
  * @throws TabsError; the signal's reason if it fires before training
  */
 export async function runInTabs(
-  { config, shards, savedWorkers: saved, progress, recorder }: RunToTrain,
+  { config, shards, savedWorkers, progress, recorder }: RunToTrain,
   browserChoice: BrowserChoice,
 ): Promise<RecordedRun> {
   const { workers } = config
-  const softwareGpu =
-    browserChoice.softwareGpu || ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
+  const usesCpuBackend = ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
+  const softwareGpu = browserChoice.softwareGpu || usesCpuBackend
   // After Ctrl-C the browser stays open, so that the results so far can be read.
   const browser = await launchChromium({ ...browserChoice, softwareGpu }, { outlivesSignals: true })
   let cluster: TabCluster | undefined
   try {
     cluster = await TabCluster.open(browser, {
       count: workers,
-      drawn: browserChoice.headed ? workers : 1,
+      drawnCount: browserChoice.headed ? workers : 1,
       offersBackbone: usesBackbone(config),
       onPage: (_, openedCount) =>
         progress.showPreparation(`tabs, ${openedCount} of ${workers} open`, openedCount / workers),
@@ -52,19 +52,20 @@ export async function runInTabs(
           recorder.onBegin(summary)
         },
       },
-      saved,
+      savedWorkers,
     )
     if (model) {
-      const averaged = readSafetensors(model).weights
+      const averagedWeights = readSafetensors(model).weights
       const localModels = isPersonalized(config)
         ? await cluster.readLocalModels()
         : [{ rank: 0, file: model }]
+      // The recorder gets two models for each worker: the average of all, and the worker's own.
       for (const { rank, file } of localModels)
         recorder.onInsight({
           type: 'models',
           rank,
           step: summary.steps,
-          averaged,
+          averaged: averagedWeights,
           own: readSafetensors(file).weights,
         })
     }
@@ -80,12 +81,15 @@ export async function runInTabs(
   }
 }
 
-/** Describes a tab's backend, with the reason if `auto` has passed over a GPU. */
+/**
+ * Describes a tab's backend. Adds the reason if `auto` has unexpectedly not chosen the GPU
+ * (`wgsl`).
+ */
 function describeBackend(
   { name, adapter, hardware, reason }: BackendChoice,
   { backend: requestedBackend }: RunConfig,
 ): string {
-  const isExpected =
-    requestedBackend !== 'auto' || name === 'wgsl' || (adapter !== null && !hardware)
+  const hasSoftwareAdapter = adapter !== null && !hardware
+  const isExpected = requestedBackend !== 'auto' || name === 'wgsl' || hasSoftwareAdapter
   return `backend ${name}, WebGPU adapter ${adapter ?? 'none'}${isExpected ? '' : `; ${reason}`}`
 }

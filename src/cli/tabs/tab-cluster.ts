@@ -33,12 +33,12 @@ import { WorkerStateTransfer } from './worker-state-transfer.ts'
 
 /** After the last metrics, the charts need up to this long to be drawn. */
 const CHART_DRAWING_MS = 2_500
-/** A message to the browser has a limited size. */
+/** Large data is copied to and from a page in pieces of this size, because messages are limited. */
 const PIECE_BYTES = 2 ** 23
 const BROWSER_ENDED_MESSAGE =
   'Chromium ended before the run did. If nobody closed it, memory may have run out: take fewer workers.'
 
-interface ClusterOptions extends Omit<OpenTabsOptions, 'beside'> {
+interface ClusterOptions extends Omit<OpenTabsOptions, 'existingPages'> {
   /** The URL of a running lab. Without it, the cluster starts its own server. */
   lab?: URL
   /** Whether the cluster's own server offers the pretrained backbone. */
@@ -71,11 +71,13 @@ export class TabCluster {
    */
   static async open(
     browser: Browser,
-    { lab, offersBackbone, ...tabOptions }: ClusterOptions,
+    { lab: labUrl, offersBackbone, ...tabOptions }: ClusterOptions,
   ): Promise<TabCluster> {
-    const stateTransfer = new WorkerStateTransfer(!lab)
-    const server = lab ? null : await startServer({ offersBackbone, routes: stateTransfer.routes })
-    const address = new URL(server?.url ?? String(lab))
+    const stateTransfer = new WorkerStateTransfer({ hasServer: !labUrl })
+    const server = labUrl
+      ? null
+      : await startServer({ offersBackbone, routes: stateTransfer.routes })
+    const address = new URL(server?.url ?? String(labUrl))
     // This keeps the page from starting the simulated example that first-time visitors see.
     address.searchParams.set('simulated', 'false')
     address.hash = `room=run-${randomUUID().slice(0, 8)}`
@@ -87,7 +89,7 @@ export class TabCluster {
         server,
         stateTransfer,
         address.href,
-        tabOptions.drawn,
+        tabOptions.drawnCount,
       )
       cluster.openedPages = await openTabs(cluster.context, address.href, tabOptions)
       return cluster
@@ -109,7 +111,7 @@ export class TabCluster {
     this.hasCrashedTab = false
     this.openedPages = await openTabs(this.context, this.url, {
       count,
-      drawn: this.drawnTabs,
+      drawnCount: this.drawnTabs,
       signal,
     })
     return this.openedPages
@@ -133,7 +135,7 @@ export class TabCluster {
   train(
     config: RunConfig,
     listener: RoomListener,
-    saved?: SavedWorkers,
+    savedWorkers?: SavedWorkers,
   ): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
     return this.runInFirstTab(async () => {
       const [page] = this.hasCrashedTab ? await this.reopen(listener.signal) : this.pages
@@ -145,10 +147,10 @@ export class TabCluster {
         await page.evaluate((cachedTunings) => window.lab.tunings(cachedTunings), cachedTunings)
       const follower = new RunFollower(page, () => this.pages, (await readPageState(page))?.run?.id)
       const summary = await runInRoom(
-        this.createRoomController(follower, config, listener, saved),
+        this.createRoomController(follower, config, listener, savedWorkers),
         config,
         listener,
-        saved,
+        savedWorkers,
       )
       if (cachedTunings)
         await tabTuningCache.addNew(
@@ -162,15 +164,16 @@ export class TabCluster {
   /** Returns the file of each tab's local model after a run, with its rank. */
   async readLocalModels(): Promise<{ rank: number; file: Uint8Array }[]> {
     const readLocalModel = async (page: Page) => {
-      // A tab that was reloaded has another position in the room, but the same worker.
-      const rank = await page.evaluate(
+      // A reloaded tab changes its position in the room but keeps its worker, so ask the tab.
+      const reportedRank = await page.evaluate(
         () =>
           window.lab
             .state()
             .run?.backends.findIndex((_, worker) => window.lab.checkpoints.hasWorker(worker)) ?? -1,
       )
       const model = await readModelFromPage(page, 'own')
-      return model ? [{ rank: rank < 0 ? this.openedPages.indexOf(page) : rank, file: model }] : []
+      const rank = reportedRank >= 0 ? reportedRank : this.openedPages.indexOf(page)
+      return model ? [{ rank, file: model }] : []
     }
     return (await Promise.all(this.pages.map(readLocalModel))).flat()
   }
@@ -201,9 +204,9 @@ export class TabCluster {
     })
   }
 
-  /** Closes the tabs and the cluster's own lab, but not the browser. */
+  /** Closes the tabs and the cluster's own server, but not the browser. */
   close(): Promise<void> {
-    // The context is gone already if the browser is.
+    // Closing the context fails if the browser has already ended, which is harmless.
     this.closing ??= this.context
       .close()
       .catch(logIgnored('system', 'closing the browser'))
@@ -230,16 +233,16 @@ export class TabCluster {
     follower: RunFollower,
     config: RunConfig,
     listener: RoomListener,
-    saved?: SavedWorkers,
+    savedWorkers?: SavedWorkers,
   ): RoomController {
     const { onInsight } = listener
-    const recovery = new CrashRecovery(this, follower, config, saved)
+    const recovery = new CrashRecovery(this, follower, config, savedWorkers)
     return {
       recoverIfCrashed: async () => (recovery.shouldRecover ? recovery.recover(listener) : null),
       start: (isRestored) =>
         isRestored
           ? follower.page.evaluate((config) => window.lab.checkpoints.restore(config), config)
-          : // Without its version, the page would take the configuration for an old one.
+          : // `toStoredConfig` adds the version, without which the page would assume an old one.
             follower.page.evaluate(
               (config) => window.lab.start(config, { simulated: false }),
               toStoredConfig(config),
@@ -251,7 +254,8 @@ export class TabCluster {
         if (!run) return null
         if (run.phase === 'failed' && run.events.length === 0)
           throw new TabsError(run.message || 'the run failed')
-        // Each page only knows the clients that its own worker simulates.
+        // In cross-device learning, workers simulate many clients. Each page knows the progress of
+        // only its own worker's clients, so all pages are asked.
         if (onInsight && usesClientSampling(config)) {
           const states = await Promise.all(
             this.pages.map((tab) => readPageState(tab).catch(() => null)),
@@ -268,8 +272,8 @@ export class TabCluster {
 }
 
 /**
- * Reads the file of the averaged model, or with `own` of the tab's local model. It goes in pieces,
- * because the browser copies a message several times.
+ * Reads the file of the averaged model or, with `own`, of the tab's local model. The file is copied
+ * in pieces, because the browser makes several copies of each message.
  */
 async function readModelFromPage(page: Page, kind?: 'own'): Promise<Buffer | null> {
   const handle = await page.evaluateHandle((kind) => ({ text: window.lab.model(kind) ?? '' }), kind)

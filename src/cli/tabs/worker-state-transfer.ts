@@ -1,7 +1,9 @@
 /*
- * Moves the training states of workers between this process and its tabs, for checkpoints. A worker
- * of ResNet-18 has 500 MB, and Playwright's own messages carry about 20 MB a second. So states
- * travel by HTTP, and in parts, which keeps a tab from holding a whole state twice.
+ * Moves the training states of workers between this process and its browser tabs, for checkpoints.
+ * A worker of ResNet-18 has 500 MB, and Playwright's own messages carry only about 20 MB a second,
+ * so states travel by HTTP. A state is saved in several parts, each with some of its vectors, so
+ * that a tab never holds a whole state twice. A part is in turn a list of byte arrays, called
+ * pieces.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -31,10 +33,10 @@ export class WorkerStateTransfer {
     })
 
   /**
-   * @param hasServer whether `routes` are mounted. If not, states can only be restored, and
+   * @param options.hasServer whether `routes` are mounted. If not, states can only be restored, and
    * Playwright answers the page's requests instead
    */
-  constructor(private readonly hasServer: boolean) {}
+  constructor(private readonly options: { hasServer: boolean }) {}
 
   createRoomMember = (page: Page): RoomMember => ({
     // A page that is being reloaded has no worker.
@@ -52,7 +54,7 @@ export class WorkerStateTransfer {
     const isStateUrl = ({ pathname }: URL) => pathname === url
     this.downloadsByUrl.set(url, file)
     try {
-      if (!this.hasServer)
+      if (!this.options.hasServer)
         await page.route(isStateUrl, async (route) =>
           route.fulfill({ body: await this.readRequestedRange(route.request().url()) }),
         )
@@ -76,7 +78,7 @@ export class WorkerStateTransfer {
 
   /**
    * Reads a worker's state part by part, until a part has no vectors. Returns null if the worker
-   * has moved on meanwhile.
+   * has trained further steps in the meantime, because the parts would then not fit together.
    */
   private async save(page: Page): Promise<SimulatedWorkerState | null> {
     const state = await this.savePart(page, 0)
@@ -107,12 +109,14 @@ export class WorkerStateTransfer {
 }
 
 /**
- * Runs in the page, and posts about 30 MB as a blob, which unlike other bodies is not copied to
- * Playwright. Returns false if nothing was left.
+ * Removes the next pieces from the list and posts them. Returns false if none were left. This runs
+ * in the page. The body is a blob, because the browser copies any other body to Playwright too.
  */
 async function postNextPieces(pieces: Uint8Array<ArrayBuffer>[], url: string): Promise<boolean> {
+  const bytesPerPost = 30e6
   let count = 0
-  for (let bytes = 0; count < pieces.length && bytes < 30e6; count++) bytes += pieces[count].length
+  for (let bytes = 0; count < pieces.length && bytes < bytesPerPost; count++)
+    bytes += pieces[count].length
   if (count > 0) await fetch(url, { method: 'POST', body: new Blob(pieces.splice(0, count)) })
   return count > 0
 }

@@ -12,8 +12,8 @@ export interface LocalDataOptions
 }
 
 /**
- * Returns the access to data that a command's main thread has: the files on this computer, which
- * are downloaded if they are missing, and its cores.
+ * Returns the `DataAccess` for a command's main thread. It reads data sets from this computer,
+ * downloads missing ones, and prepares data in threads on this computer's cores.
  */
 export const createLocalDataAccess = ({
   threads = availableParallelism(),

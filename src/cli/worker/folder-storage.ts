@@ -37,8 +37,8 @@ export async function openFolderStateStore(folder: string): Promise<StateStore> 
 }
 
 /**
- * Returns a storage for the program's identity, and for which worker of its run it was. A tab in a
- * browser keeps them in `sessionStorage`.
+ * Returns a key-value storage in a JSON file. The worker keeps its id and its rank in the run
+ * there. A tab in a browser keeps them in `sessionStorage`.
  */
 export function openFolderTabStorage(folder: string): TabStorage {
   mkdirSync(folder, { recursive: true })

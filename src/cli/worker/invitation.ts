@@ -18,7 +18,9 @@ const RETRY_MS = 5_000
 const RESPONSE_TIMEOUT_MS = 15_000
 
 export interface Invitation extends RoomAddress {
-  /** The TURN servers that only browsers can use, if the room has no others. */
+  /**
+   * The URLs of TURN servers (relays) that only browsers can use. Empty if a usable relay exists.
+   */
   unusableRelays: string[]
 }
 
@@ -71,8 +73,9 @@ export function filterUsableIceServers(
       : 'STUN servers without encryption (stun:)'
     printLine(`${getUrl(server)} is left out: workers without a browser can only use ${advice}.`)
   }
-  // libdatachannel asks only one STUN server, chosen at random. The lab's own must not take the
-  // place of one that makes this worker reachable from other networks.
+  // libdatachannel asks only one STUN server, chosen at random. A STUN server on the loopback
+  // address is therefore left out if there is a remote one, which makes this worker reachable from
+  // other networks.
   const stunServers = iceServers.filter((server) => !isRelay(server))
   const remoteStunServers = stunServers.filter(
     (server) => !LOOPBACK_HOST_PATTERN.test(getHost(server) ?? ''),
@@ -92,7 +95,7 @@ async function fetchLabSettings(
   printLine: (sentence: string) => void,
   signal: AbortSignal,
 ): Promise<{ page: URL; settings: LabSettings }> {
-  let isReported = false
+  let hasReportedFailure = false
   for (;;) {
     signal.throwIfAborted()
     try {
@@ -123,9 +126,9 @@ async function fetchLabSettings(
         pageUrl = new URL(pageUrl.href.replace(/^https:/, 'http:'))
         continue
       }
-      if (!isReported)
+      if (!hasReportedFailure)
         printLine(`${pageUrl.host} does not answer (${reason}). Trying again until it does.`)
-      isReported = true
+      hasReportedFailure = true
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
     }
   }

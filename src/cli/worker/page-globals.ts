@@ -16,8 +16,9 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
   private heldCandidates: Event[] | null = []
 
   /**
-   * When PeerJS loads, it tests WebRTC with its default settings, which name Google's and PeerJS's
-   * servers. libdatachannel would look them up at once. Only these settings have `sdpSemantics`.
+   * Drops PeerJS's default configuration, which is recognized by its key `sdpSemantics`. PeerJS
+   * tests WebRTC with that configuration when it loads. It names servers of Google and PeerJS,
+   * which libdatachannel would look up at once.
    */
   constructor(config: RTCConfiguration = {}) {
     super('sdpSemantics' in config ? {} : config)
@@ -30,9 +31,9 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
   }
 
   /**
-   * libdatachannel starts to connect before it has stored the other side's fingerprint. If that
-   * side knows this one's addresses by then, its certificate can arrive first, and is refused. So
-   * the addresses are held back.
+   * Holds back the local ICE candidates until the remote description is set. libdatachannel starts
+   * to connect before it has stored the remote peer's fingerprint. If the peer already had the
+   * candidates, its certificate could arrive before the fingerprint, and would be refused.
    */
   override dispatchEvent(event: Event): boolean {
     if (event.type !== 'icecandidate' || !this.heldCandidates) return super.dispatchEvent(event)
@@ -48,8 +49,8 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
   }
 
   /**
-   * libdatachannel closes only channels that have opened. Any other one would keep the process from
-   * ending.
+   * Also closes the channels that are still connecting. libdatachannel leaves those open, and they
+   * would keep the process from ending.
    */
   override close(): void {
     for (const channel of this.channels) if (channel.readyState === 'connecting') channel.close()
@@ -77,7 +78,8 @@ export function providePageGlobals(): () => void {
     ...webRtcClasses,
     RTCPeerConnection: PagePeerConnection,
     window: globalThis,
-    // Node has these two itself from version 22 on, and the program may be using them.
+    // Node has WebSocket and navigator from version 22 on. They are kept, as other code may use
+    // them.
     ...(typeof globalThis.WebSocket === 'undefined' && { WebSocket: PageWebSocket }),
     ...(typeof navigator === 'undefined' && { navigator: { userAgent: 'Node' } }),
   }

@@ -1,6 +1,8 @@
 /*
- * Implements `lab run --headless-workers`. It starts a server and a room, in which workers of this
- * process train over WebRTC as tabs would. The host is the worker that coordinates the room.
+ * Implements `lab run --headless-workers`. It starts a server and a room (a group that trains
+ * together), in which workers of this process train over WebRTC without a browser. Each worker has
+ * a `tab` object, which plays the part of a browser tab. The host is the worker that coordinates
+ * the room.
  */
 
 import { availableParallelism } from 'node:os'
@@ -31,7 +33,7 @@ export async function runHeadless({
   extras,
   config,
   shards,
-  savedWorkers: saved,
+  savedWorkers,
   progress,
   recorder,
 }: RunToTrain): Promise<RecordedRun> {
@@ -55,15 +57,15 @@ export async function runHeadless({
       AbortSignal.any([recorder.signal, threadFailure.signal]),
     )
     if (shards) {
-      const ids = host.tab.room.getState().tabs.map(({ id }) => id)
-      for (const { tab } of workers) tab.takeShard(shards[ids.indexOf(tab.room.selfId)])
+      const tabIdsByRank = host.tab.room.getState().tabs.map(({ id }) => id)
+      for (const { tab } of workers) tab.takeShard(shards[tabIdsByRank.indexOf(tab.room.selfId)])
       while (!host.tab.doAllTabsHaveShards)
         await sleep(POLL_MS, undefined, { signal: recorder.signal })
     }
     const { coordinator } = host.tab
     const unreadEvents: MetricEvent[] = []
     coordinator.onMetrics((events) => unreadEvents.push(...events))
-    const room: RoomController = {
+    const roomController: RoomController = {
       start: (isRestored) =>
         isRestored
           ? coordinator.startFromCheckpoint(config, config.workers)
@@ -72,8 +74,8 @@ export async function runHeadless({
         threadFailure.signal.throwIfAborted()
         const { run, tabs } = coordinator.getState()
         if (run?.phase === 'failed') throw new HeadlessRunError(run.message)
-        for (const { clientProgress: clients } of workers)
-          if (clients) progress.showClientProgress(clients)
+        for (const { clientProgress } of workers)
+          if (clientProgress) progress.showClientProgress(clientProgress)
         return (
           run && {
             ...run,
@@ -85,7 +87,7 @@ export async function runHeadless({
       sendCommand: (command) => coordinator[command](),
       listMembers: () => workers.map(({ tab }) => tab.coordinator),
     }
-    const summary = await runInRoom(room, config, recorder, saved)
+    const summary = await runInRoom(roomController, config, recorder, savedWorkers)
     for (const { models } of workers) if (models) recorder.onInsight(models)
     return { summary }
   } finally {

@@ -7,7 +7,7 @@ const entryPoint = new URL('../../../scripts/threads/training-thread.mjs', impor
 export interface TrainingThreadData {
   /** The backend for runs that do not name one. */
   backend: RunConfig['backend']
-  /** Whether to use `simd` even in runs that prefer int16. */
+  /** Whether to keep the backend `simd` even in runs that prefer the backend `int16`. */
   keepsSimd?: boolean
   workers: {
     /** The channel to the worker's `HeadlessWorker` in the main thread. */
@@ -15,9 +15,9 @@ export interface TrainingThreadData {
     /** The folder for the worker's states; null to store none. */
     folder: string | null
     /** Whether the main thread receives the averaged models. */
-    keepsModel: boolean
+    sendsModels: boolean
     /** Whether data sets are files on this computer, instead of coming from a lab's server. */
-    hasOwnFiles?: boolean
+    readsLocalFiles?: boolean
   }[]
 }
 

@@ -18,7 +18,7 @@ import { startTrainingThread, type TrainingThreadData } from './start-training-t
  * If a process has more workers than this, each connects to one partner at a time, because too many
  * connections at once would time out.
  */
-const MAX_WORKERS_FOR_PARALLEL_DIALING = 16
+const MAX_WORKERS_CONNECTING_IN_PARALLEL = 16
 /** After leaving, the process waits this long, so that the last messages are sent. */
 const LEAVE_DELAY_MS = 300
 
@@ -33,7 +33,7 @@ export interface WorkersOptions {
   /** The folder for the workers' states, from which they continue after a crash. */
   stateFolder?: string
   extras: readonly RoomExtra[]
-  /** The first worker keeps the averaged model of the last evaluation. */
+  /** Whether the first worker keeps the averaged model of the last evaluation. */
   keepsModel?: boolean
   /** Called if a thread stops unexpectedly, and its workers with it. */
   onThreadError(error: Error): void
@@ -59,24 +59,24 @@ export function startHeadlessWorkers({
     () => [],
   )
   const workers = Array.from({ length: count }, (_, i) => {
-    const { port1, port2 } = new MessageChannel()
+    const { port1: mainPort, port2: threadPort } = new MessageChannel()
     const folder = stateFolder === undefined ? null : path.join(stateFolder, String(i + 1))
     workersByThread[i % workersByThread.length].push({
-      port: port2,
+      port: threadPort,
       folder,
-      keepsModel: keepsModel && i === 0,
+      sendsModels: keepsModel && i === 0,
     })
     const worker = new HeadlessWorker({
       invitation,
       name: getWorkerName(i),
       storage: folder === null ? undefined : openFolderTabStorage(folder),
-      maxDialing: count > MAX_WORKERS_FOR_PARALLEL_DIALING ? 1 : undefined,
+      maxDialing: count > MAX_WORKERS_CONNECTING_IN_PARALLEL ? 1 : undefined,
       extras,
-      post: (command, transfer = []) => port1.postMessage(command, transfer),
+      post: (command, transfer = []) => mainPort.postMessage(command, transfer),
     })
     worker.tab.coordinator.updateAbout({ computer: identifyComputer(invitation.room) })
-    port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.handleWorkerEvent(data)
-    port1.postMessage({ type: 'cores', maxCount: Math.max(1, Math.floor(cores / count)) })
+    mainPort.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.handleWorkerEvent(data)
+    mainPort.postMessage({ type: 'cores', maxCount: Math.max(1, Math.floor(cores / count)) })
     return worker
   })
   for (const workers of workersByThread)

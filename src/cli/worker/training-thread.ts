@@ -1,11 +1,17 @@
 /*
- * The entry point of a thread that trains for workers without a browser. It does the work that a
- * page gives to its Web Worker.
+ * The entry point of a thread that trains for one or more workers without a browser, as a Web
+ * Worker does for a page. Each worker gets commands from the main thread through its own port, and
+ * sends events back.
  */
 
 import { availableParallelism } from 'node:os'
 import { workerData } from 'node:worker_threads'
-import { type Platform, TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
+import {
+  type Platform,
+  TrainingWorker,
+  type WorkerCommand,
+  type WorkerEvent,
+} from '../../cluster/index.ts'
 import { chooseBackend, setWebGpuInstaller } from '../../engine/index.ts'
 import { dataSources } from '../../extras/data.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
@@ -17,19 +23,32 @@ import { openFolderStateStore } from './folder-storage.ts'
 import { hasGpu } from './gpu.ts'
 import type { TrainingThreadData } from './start-training-thread.ts'
 
-const { backend, keepsSimd, workers }: TrainingThreadData = workerData
+const { backend: defaultBackend, keepsSimd, workers }: TrainingThreadData = workerData
 setWebGpuInstaller(installWebGpu)
 
 const chooseThreadBackend: typeof chooseBackend = async (requestedBackend) => {
-  const effectiveBackend = requestedBackend === 'auto' ? backend : requestedBackend
-  if (effectiveBackend !== 'auto' || hasGpu) return chooseBackend(effectiveBackend, true)
+  const effectiveBackend = requestedBackend === 'auto' ? defaultBackend : requestedBackend
+  // Outside a browser, `auto` considers the GPU only when it is told to.
+  const autoSeesGpu = true
+  if (effectiveBackend !== 'auto' || hasGpu) return chooseBackend(effectiveBackend, autoSeesGpu)
   return {
     ...(await chooseBackend('simd')),
     reason: 'the compiled engine on the CPU, because this computer has no GPU',
   }
 }
 
-for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
+/**
+ * Returns whether an event is worth sending. Events of the type `insight` carry data for display,
+ * such as images and predictions. Without a screen, only two kinds are needed: the progress of
+ * simulated federated clients, and the models if the main thread wants them.
+ */
+function isNeededByMainThread(event: WorkerEvent, options: { sendsModels: boolean }): boolean {
+  if (event.type !== 'insight') return true
+  if (event.insight.type === 'models') return options.sendsModels
+  return event.insight.type === 'clients'
+}
+
+for (const { port, folder, sendsModels, readsLocalFiles } of workers) {
   const platform: Platform = {
     ...nodeBackendOptions,
     chooseBackend: chooseThreadBackend,
@@ -39,10 +58,11 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     cores: availableParallelism(),
     memory: null,
     createThreadStarter: () => startSimulationThread,
-    ...(hasOwnFiles && {
+    ...(readsLocalFiles && {
       localFiles: { openDataset: ensureDataset, loadBackbone: ensureBackbone },
     }),
-    // The main thread has already said how many cores this worker may use.
+    // The main thread has already divided the cores among the workers. So every request for cores
+    // is granted here, and there is no further limit.
     takeCores: async (maxCount) => ({ count: maxCount, release() {} }),
     countFairShareOfCores: async () => Number.POSITIVE_INFINITY,
     openStateStore:
@@ -51,13 +71,7 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
         : () => openFolderStateStore(folder),
   }
   const worker = new TrainingWorker((event, transfer = []) => {
-    // Images and predictions are not sent, because there is no screen to show them.
-    if (
-      event.type !== 'insight' ||
-      event.insight.type === 'clients' ||
-      (keepsModel && event.insight.type === 'models')
-    )
-      port.postMessage(event, transfer)
+    if (isNeededByMainThread(event, { sendsModels })) port.postMessage(event, transfer)
   }, platform)
   port.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)
 }

@@ -37,14 +37,12 @@ export class WorkerLog {
     this.writtenMessages = messages
     const { activity, details } = this.describeState()
     const text = [activity, ...details].join(', ')
+    const isLineDue = details.length > 0 && performance.now() - this.wroteAtMs >= LINE_EVERY_MS
     if (this.stream.isTTY) {
       this.stream.cursorTo(0)
       this.stream.write(text.slice(0, this.stream.columns - 1))
       this.stream.clearLine(1)
-    } else if (
-      activity !== this.lastActivity ||
-      (details.length > 0 && performance.now() - this.wroteAtMs >= LINE_EVERY_MS)
-    ) {
+    } else if (activity !== this.lastActivity || isLineDue) {
       this.stream.write(`${text}\n`)
       this.wroteAtMs = performance.now()
     }
@@ -77,9 +75,12 @@ export class WorkerLog {
     const step = Math.min(...progress.map(({ step }) => step))
     const loss = progress.reduce((sum, { loss }) => sum + loss, 0) / progress.length
     const megabytes = progress.reduce((sum, { sentBytes }) => sum + sentBytes, 0) / 1e6
+    // In cross-device learning, the workers simulate clients. This counts those that have finished
+    // training in the current round (`learned`), out of all that these workers simulate in it
+    // (`of`).
     const roundProgress = countTrainedClients(
       step,
-      this.workers.flatMap(({ clientProgress: clients }) => clients ?? []),
+      this.workers.flatMap(({ clientProgress }) => clientProgress ?? []),
     )
     const details = [
       `${getProgressUnit(run.config)} ${step} of ${run.config.steps}`,

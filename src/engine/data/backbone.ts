@@ -1,7 +1,7 @@
 /*
- * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which things of
- * one kind lie close together. Runs with `startFrom: 'photos'` train only a small head on these,
- * such as a linear probe. The backbone itself is frozen; models/dinov2.ts has its layers.
+ * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which similar
+ * images lie close together. Runs with `startFrom: 'photos'` train only a small head, such as a
+ * linear probe, on the embeddings. The backbone itself is frozen; models/dinov2.ts has its layers.
  */
 
 import { type ImageFormat, imagenetNormalization, type PublishedFile } from './dataset.ts'

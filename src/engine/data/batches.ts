@@ -1,6 +1,7 @@
 /*
- * Draws a worker's mini-batches from its shard: shuffling, augmentation and seeds for dropout. An
- * epoch may be set to another length than the shard's; a pass is the time between two shuffles.
+ * Draws a worker's mini-batches from its shard: shuffling, augmentation and seeds for dropout. A
+ * pass is the time between two shuffles. An epoch is usually one pass, but the settings may give it
+ * another length. Examples of every modality are stored as bytes, in fields named `images`.
  */
 
 import { LabError } from '../base/errors.ts'
@@ -17,6 +18,9 @@ import type { Examples } from './shard.ts'
 import { type Batch, REFLECT_FLAG, type StoredImages } from './stored-images.ts'
 import { countCharacters } from './vocabulary.ts'
 
+/** A crop is stored as its vertical shift, its horizontal shift, and flags for flip and fill. */
+const VALUES_PER_CROP = 3
+
 /** A source of mini-batches for one worker. */
 export interface BatchSource {
   /** Returns the next mini-batch. The following call reuses its buffers. */
@@ -25,9 +29,11 @@ export interface BatchSource {
   /** The number of batches between two shuffles. If absent, that is one epoch. */
   readonly batchesPerPass?: number
   readonly imagesPerStep: number
-  /** The mean number of characters in a token; 1 for other data than text. */
+  /**
+   * For text, where each label is a token: the mean number of characters in a token. Otherwise 1.
+   */
   readonly charactersPerLabel: number
-  /** The number of batches drawn so far. Absent if that follows from the step. */
+  /** The number of batches drawn so far. Absent if it can be computed from the training step. */
   readonly takenCount?: number
   /** Advances to the position after this many batches. */
   skipTo?(takenCount: number): void
@@ -55,10 +61,11 @@ export interface BatchPosition {
  * incomplete batch. Images are optionally cropped at random and, unless that would change their
  * class, flipped horizontally. Everything follows from the seed and the worker's number.
  *
- * If an epoch is longer or shorter than the shard, the shard is repeated, and each pass takes as
- * much of it as it needs.
+ * If an epoch is longer than the shard, the shard is repeated to fill the epoch. If an epoch is
+ * shorter, each pass uses only a part of the shard.
  *
- * For text, an example is a passage, of which a batch has one context window at a random offset.
+ * For text, an example is a passage. A batch has one context window from each of its passages, at a
+ * random offset.
  */
 export class BatchStream implements BatchSource {
   readonly batchesPerPass: number
@@ -73,18 +80,18 @@ export class BatchStream implements BatchSource {
   private readonly dropoutSeeds: Uint32Array
   private readonly dropoutSeedBase: number
   /**
-   * For alternating flips: 1 for each image that is flipped in even passes, 0 for odd passes. Null
-   * if every flip is random.
+   * For alternating flips, one number for each image: 1 if the image is flipped in even passes, and
+   * 0 if it is flipped in odd passes. Null if every flip is random.
    */
   private readonly flipParity: Uint8Array | null
   private nextBatchIndex: number
-  private epoch = 0
+  private passCount = 0
 
   /** @throws LabError `batch` when the shard is smaller than one batch */
   constructor(
     private readonly shard: Examples,
-    /** The normalized value of each byte, as in `StoredImages`. */
-    table: Float32Array,
+    /** The lookup table from a stored byte to its normalized value, as in `StoredImages`. */
+    normalizationTable: Float32Array,
     private readonly options: {
       batchSize: number
       /**
@@ -107,8 +114,8 @@ export class BatchStream implements BatchSource {
        */
       round?: number
       /**
-       * Makes a pass as long as the shard, however long an epoch is, so that it uses no example
-       * twice. The accountant of DP-SGD relies on that.
+       * Makes each pass use every example of the shard at most once, whatever the length of an
+       * epoch. The privacy accountant of DP-SGD relies on that.
        */
       oncePerPass?: boolean
     },
@@ -127,6 +134,7 @@ export class BatchStream implements BatchSource {
     } = options
     const shardSize = shard.labels.length
     const isClient = round !== undefined
+    const isText = Boolean(context)
     if (nominalBatchSize > epochSize && !isClient)
       throw new LabError(
         'batch',
@@ -142,9 +150,9 @@ export class BatchStream implements BatchSource {
     this.order = Uint32Array.from({ length: orderLength }, (_, i) => i % shardSize)
     this.imagesPerStep = batchSize
     const streamKeys = isClient ? [worker, round] : [worker]
-    this.epoch = round ?? 0
+    this.passCount = round ?? 0
     this.shuffleRandom = randomStream(seed, 'batches', ...streamKeys)
-    this.augmentRandom = augment || context ? randomStream(seed, 'augment', ...streamKeys) : null
+    this.augmentRandom = augment || isText ? randomStream(seed, 'augment', ...streamKeys) : null
     const flipRandom = randomStream(seed, 'mirrors', worker)
     this.flipParity =
       options.mirroring === 'alternate'
@@ -152,12 +160,13 @@ export class BatchStream implements BatchSource {
         : null
     this.images = {
       bytes: new Uint8Array((batchSize * shard.images.length) / shardSize),
-      crops: new Int8Array(batchSize * 3),
-      table,
+      crops: new Int8Array(batchSize * VALUES_PER_CROP),
+      table: normalizationTable,
     }
     this.labels = new Uint8Array(batchSize)
     this.dropoutSeeds = new Uint32Array(batchSize)
     this.dropoutSeedBase = randomStream(seed, 'dropout', ...streamKeys).bits()
+    // The stream begins as if a pass had just ended, so that the first batch causes a shuffle.
     this.nextBatchIndex = this.batchesPerPass
   }
 
@@ -165,15 +174,15 @@ export class BatchStream implements BatchSource {
     return {
       order: this.order.slice(),
       next: this.nextBatchIndex,
-      epoch: this.epoch,
+      epoch: this.passCount,
       shuffling: this.shuffleRandom.save(),
       augmenting: this.augmentRandom?.save() ?? null,
     }
   }
 
   /**
-   * Continues from the position of a stream with the same options. If the images have changed
-   * since, a new epoch begins instead.
+   * Continues from the saved position of a stream with the same options. If the position does not
+   * fit this shard, it is ignored, and a new epoch begins.
    */
   restore({ order, next, epoch = 0, shuffling, augmenting }: BatchPosition): void {
     if (
@@ -183,13 +192,13 @@ export class BatchStream implements BatchSource {
       return
     this.order.set(order)
     this.nextBatchIndex = next
-    this.epoch = epoch
+    this.passCount = epoch
     this.shuffleRandom.restore(shuffling)
     if (augmenting) this.augmentRandom?.restore(augmenting)
   }
 
   get takenCount(): number {
-    return (this.epoch - 1) * this.batchesPerPass + this.nextBatchIndex
+    return (this.passCount - 1) * this.batchesPerPass + this.nextBatchIndex
   }
 
   skipTo(takenCount: number): void {
@@ -200,7 +209,7 @@ export class BatchStream implements BatchSource {
     if (this.nextBatchIndex < this.batchesPerPass) return
     shuffle(this.order, this.shuffleRandom)
     this.nextBatchIndex = 0
-    this.epoch++
+    this.passCount++
   }
 
   take(): Batch {
@@ -213,7 +222,7 @@ export class BatchStream implements BatchSource {
     // Every example of a run gets its own dropout seed. The counter is hashed, so that consecutive
     // examples get unrelated masks.
     const seedCounter =
-      this.dropoutSeedBase + this.epoch * this.order.length + this.nextBatchIndex * batchSize
+      this.dropoutSeedBase + this.passCount * this.order.length + this.nextBatchIndex * batchSize
     for (let i = 0; i < count; i++) {
       const example = this.order[this.nextBatchIndex * batchSize + i]
       this.labels[i] = this.shard.labels[example]
@@ -233,14 +242,18 @@ export class BatchStream implements BatchSource {
     }
     if (augmentRandom) this.drawCrops(augmentRandom, count)
     const { targets } = this.shard
-    const first = batchSize * this.nextBatchIndex
+    const batchStart = batchSize * this.nextBatchIndex
     this.nextBatchIndex++
     return {
-      images: { ...this.images, bytes, crops: this.images.crops.subarray(0, 3 * count) },
+      images: {
+        ...this.images,
+        bytes,
+        crops: this.images.crops.subarray(0, count * VALUES_PER_CROP),
+      },
       labels,
       ...(targets && {
         targets: Float32Array.from(
-          this.order.subarray(first, first + count),
+          this.order.subarray(batchStart, batchStart + count),
           (example) => targets[example],
         ),
       }),
@@ -256,8 +269,10 @@ export class BatchStream implements BatchSource {
       const dy = random.integer(2 * cropBy + 1) - cropBy
       const dx = random.integer(2 * cropBy + 1) - cropBy
       const image = this.order[this.nextBatchIndex * batchSize + i]
-      const flip = this.flipParity ? (this.flipParity[image] + this.epoch) % 2 : random.integer(2)
-      this.images.crops.set([dy, dx, (canFlip ? flip : 0) + fillFlag], i * 3)
+      const flip = this.flipParity
+        ? (this.flipParity[image] + this.passCount) % 2
+        : random.integer(2)
+      this.images.crops.set([dy, dx, (canFlip ? flip : 0) + fillFlag], i * VALUES_PER_CROP)
     }
   }
 }

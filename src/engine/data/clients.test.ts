@@ -18,7 +18,7 @@ it('samples candidates in proportion to their size, without replacement, and nev
     seed: 3,
     batchSize: 4,
     augment: false,
-    asksClientsBySize: true,
+    samplesCandidatesBySize: true,
   } as const
   const batches = new ClientBatches(shards, new Float32Array(), options)
   const times = [0, 0, 0, 0, 0]

@@ -1,7 +1,8 @@
 /*
- * The data of cross-device federated learning, in which many clients each have a small shard and a
- * few are sampled in each round. Any worker can simulate any client, so each can read all examples.
- * These are ordered by client, so that a client's shard is a contiguous range.
+ * The data of cross-device federated learning, in which many clients (simulated devices) each have
+ * a small shard, and a few clients are sampled in each round. Any worker can simulate any client,
+ * so every worker can read all examples. The examples are ordered by client, so that a client's
+ * shard is a contiguous range.
  */
 
 import { randomStream, shuffle } from '../base/random.ts'
@@ -56,7 +57,7 @@ export function openClients(
   const shards = inMemory
     ? readScattered(dataset, positionsInFile, {
         read: dataset.trainImages,
-        gap: SCATTERED_GAP,
+        maxGap: SCATTERED_GAP,
         onProgress,
       }).then((images) => createInMemoryClients({ images, labels }, starts))
     : Promise.resolve(
@@ -78,7 +79,7 @@ function createOnDemandClients(
       const wantedPositions = Uint32Array.from(positions, (position) => positionsInFile[position])
       const images = await readScattered(dataset, wantedPositions, {
         read: dataset.trainImages,
-        gap: 0,
+        maxGap: 0,
       })
       return { images, labels: Uint8Array.from(positions, (position) => labels[position]) }
     },
@@ -109,7 +110,7 @@ export interface SampledClient {
 
 export interface ClientOptions {
   /** Whether `sampleCandidates` prefers clients with more examples. */
-  asksClientsBySize: boolean
+  samplesCandidatesBySize: boolean
   clients: number
   clientsPerRound: number
   localEpochs: number
@@ -123,7 +124,8 @@ export interface ClientOptions {
 /** The batches of a worker that simulates one client after the other. */
 export class ClientBatches implements BatchSource {
   /**
-   * The number of rounds in which every example is used once, on average. A step is a round here.
+   * In cross-device learning, a step of the run is a whole round. So this is the number of rounds
+   * in which every example is used once, on average.
    */
   readonly batchesPerEpoch: number
   /** The mean number of examples in a round, over all workers. */
@@ -133,7 +135,7 @@ export class ClientBatches implements BatchSource {
 
   constructor(
     private readonly shards: ClientShards,
-    private readonly table: Float32Array,
+    private readonly normalizationTable: Float32Array,
     private readonly options: ClientOptions,
   ) {
     const { clients, clientsPerRound, localEpochs, context } = options
@@ -155,13 +157,13 @@ export class ClientBatches implements BatchSource {
    * examples (Power-of-Choice; Cho, Wang and Joshi 2020).
    */
   sampleCandidates(round: number, count: number): SampledClient[] {
-    const { seed, asksClientsBySize } = this.options
-    if (!asksClientsBySize)
+    const { seed, samplesCandidatesBySize } = this.options
+    if (!samplesCandidatesBySize)
       return this.listNonEmptyClients(
         sampleClients({ ...this.options, clientsPerRound: count }, round),
       )
-    // The first distinct owners of the shuffled examples are a size-weighted sample without
-    // replacement.
+    // Shuffle the examples, and take their clients in the order of first appearance. This samples
+    // clients without replacement, weighted by their numbers of examples.
     const owners = new Set(
       shuffle(this.listExampleOwners(), randomStream(seed, 'candidates', round)),
     )
@@ -186,18 +188,22 @@ export class ClientBatches implements BatchSource {
 
   /** Switches to a client's shard. Resolves with the number of batches in its local epochs. */
   async beginClient(client: number, round: number): Promise<number> {
-    this.currentStream = new BatchStream(await this.loadClientShard(client), this.table, {
-      ...this.options,
-      worker: client,
-      round,
-    })
+    this.currentStream = new BatchStream(
+      await this.loadClientShard(client),
+      this.normalizationTable,
+      {
+        ...this.options,
+        worker: client,
+        round,
+      },
+    )
     return this.options.localEpochs * this.currentStream.batchesPerEpoch
   }
 
   /** Yields a client's examples without augmentation, in batches of this size. */
   async *readUnaugmented(client: number, batchSize: number): AsyncGenerator<Batch> {
     const shard = await this.loadClientShard(client)
-    const stream = new BatchStream(shard, this.table, {
+    const stream = new BatchStream(shard, this.normalizationTable, {
       ...this.options,
       augment: false,
       batchSize,
@@ -237,7 +243,7 @@ export interface ClientSample extends Examples {
   owners: Uint16Array
 }
 
-/** The most examples in a sample, unless its first client alone has more. */
+/** The maximum number of examples in a sample. Only a sample of a single client may be larger. */
 const MAX_SAMPLE_SIZE = 2_000
 
 /** Returns all examples of as many randomly chosen clients as fit into a sample. */
@@ -245,17 +251,17 @@ export async function loadClientSample(
   { starts, readExamples }: ClientShards,
   seed: number,
 ): Promise<ClientSample> {
-  const order = shuffle(
+  const shuffledClients = shuffle(
     Array.from({ length: starts.length - 1 }, (_, client) => client),
     randomStream(seed, 'tested clients'),
   )
   const positions: number[] = []
   const owners: number[] = []
   let clientCount = 0
-  for (const client of order) {
+  for (const client of shuffledClients) {
     const shardSize = starts[client + 1] - starts[client]
-    if (shardSize === 0 || (clientCount > 0 && positions.length + shardSize > MAX_SAMPLE_SIZE))
-      continue
+    const fitsInSample = clientCount === 0 || positions.length + shardSize <= MAX_SAMPLE_SIZE
+    if (shardSize === 0 || !fitsInSample) continue
     for (let i = 0; i < shardSize; i++) {
       positions.push(starts[client] + i)
       owners.push(clientCount)

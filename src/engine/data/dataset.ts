@@ -8,7 +8,7 @@ export type ImageShape = [height: number, width: number, channels: number]
 
 export const countImageBytes = ([height, width, channels]: ImageShape) => height * width * channels
 
-/** The side lengths in which a page stores a user's own images. The first is that of CIFAR-10. */
+/** The side lengths, in pixels, at which the app stores a user's own images. CIFAR-10 has 32. */
 export const ownImageSizes = [32, 64] as const
 
 /**
@@ -35,8 +35,7 @@ export interface ImageFormat {
 export const imagenetNormalization = { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] }
 
 /**
- * The names of the data sets for which each worker brings its own images, texts or table, and keeps
- * them to itself.
+ * The names of the data sets in which each worker has private local data: images, texts or a table.
  */
 export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
 
@@ -100,8 +99,8 @@ export interface PublishedDataset extends ImageFormat {
    * none.
    */
   ownersFile?: string
-  /** The archive with all files. `hasOthers` is true if it contains other data sets too. */
-  archive?: PublishedFile & { hasOthers?: boolean }
+  /** The archive with all official files. */
+  archive?: PublishedFile & { hasOtherDatasets?: boolean }
   python?: PythonVersion
   huggingFace?: HuggingFaceVersion
   /** Absent if no copies in another order are known. */
@@ -110,7 +109,7 @@ export interface PublishedDataset extends ImageFormat {
   downloads: PublishedFile[]
 }
 
-/** An official file, with the name that messages to the user have for it. */
+/** The content of an official file, and the name to show for it in messages. */
 export interface NamedBytes {
   name: string
   bytes: Uint8Array

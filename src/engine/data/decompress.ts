@@ -61,9 +61,9 @@ export async function decompress(
  * @throws LabError `dataset` if it is damaged
  */
 export async function gunzipIfCompressed({ name, bytes }: NamedBytes): Promise<NamedBytes> {
-  const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b
-  if (!isCompressed) return { name, bytes }
-  // The last four bytes of a gzip file are the uncompressed length.
+  const hasGzipSignature = bytes[0] === 0x1f && bytes[1] === 0x8b
+  if (!hasGzipSignature) return { name, bytes }
+  // The last four bytes of a gzip file are the uncompressed length, in little-endian order.
   const length =
     bytes.length < 4
       ? 0
@@ -77,8 +77,8 @@ export async function gunzipIfCompressed({ name, bytes }: NamedBytes): Promise<N
 }
 
 /**
- * Joins the chunks of a stream into one array, which begins at the start of its buffer, because
- * nanotar reads from there.
+ * Joins the chunks of a stream into one array. The array begins at the start of its buffer, because
+ * the tar parser (nanotar) ignores an array's byte offset.
  */
 async function readAllChunks(
   stream: ReadableStream<Uint8Array>,

@@ -25,7 +25,7 @@ export interface InputSettings extends OwnImageSettings {
   classNames: string[]
   /** The layout of a table as JSON; see layout.ts. */
   table?: string
-  /** `photos` trains on the embeddings of the pretrained backbone. */
+  /** With the value `photos`, the model trains on the embeddings of the pretrained backbone. */
   startFrom?: string
 }
 
@@ -47,7 +47,7 @@ export function resolveInputFormat(settings: InputSettings): RunInputFormat {
     shapes10: shapes10.manifest,
     speeches,
     own: { ...resolveOwnImageFormat(settings), classNames },
-    // The texts of a room have no known authors, so they are all of one class.
+    // Users' own texts have no known authors, so by default they all belong to one class.
     'own-texts': { ...textFormat, classNames: classNames.length > 0 ? classNames : ['own texts'] },
   }[dataset]
   if (startFrom === 'photos')

@@ -1,8 +1,9 @@
 /*
  * The layout of a table: which column is the label, and how the other columns become features
- * (standardized numbers and one-hot categories). The workers of a run agree on it. It is the run's
- * setting `table`, as JSON, and is stored with the model, so its keys must stay. It has only
- * statistics of all tables together, and nothing about a single row.
+ * (standardized numbers and one-hot categories). Each worker of a run has its own table, and all
+ * agree on one layout. The layout holds only statistics over all those tables, and nothing about a
+ * single row. It is stored as JSON in the setting `table` and with the model, so its keys must not
+ * change.
  */
 
 import { z } from 'zod'
@@ -49,7 +50,9 @@ const layoutSchema = z
   .refine((layout) => countTableFeatures(layout) <= MAX_FEATURES)
 
 export type ColumnLayout = z.output<typeof columnSchema>
-/** A layout without `version` is of version 1, which belongs to `pipelineVersion` 5. */
+/**
+ * A layout without `version` has version 1, which runs with the setting `pipelineVersion: 5` use.
+ */
 export type TableLayout = {
   version?: 2
   rows: number
@@ -64,7 +67,9 @@ export const countColumnFeatures = (column: ColumnLayout): number =>
 export const countTableFeatures = ({ columns }: Pick<TableLayout, 'columns'>): number =>
   columns.reduce((width, column) => width + countColumnFeatures(column), 0)
 
-/** The last parsed layout. Screens ask for the same one again and again, and it may be long. */
+/**
+ * The last parsed layout. It is cached because the UI parses the same long JSON on every render.
+ */
 let cachedLayout: { json: string; layout: TableLayout | null } = { json: '', layout: null }
 
 /** Parses the setting `table`. Returns null if it is empty or invalid. */
@@ -85,8 +90,9 @@ function parseJsonOrNull(json: string): unknown {
 }
 
 /**
- * Version 1 treats regression as classification (models/stepped-head.ts). A target is rounded to
- * the nearest of these values, in standard deviations from its mean, and each value is a class.
+ * Layouts of version 1 treat regression as classification (models/stepped-head.ts). A target is
+ * rounded to the nearest of these values, and each value is a class. The values run from -5 to 5
+ * standard deviations around the mean, in steps of 0.25.
  */
 export const steppedTargetValues: readonly number[] = Array.from(
   { length: 41 },
@@ -98,12 +104,13 @@ export const isRegressionLayout = (layout: TableLayout | null | undefined): bool
 
 /**
  * A regression has no classes. To partition its rows and to stratify its test set, each target is
- * assigned to the nearest of these bin centers, in standard deviations from the mean.
+ * assigned to the nearest of these bin centers. They run from -2 to 2 standard deviations around
+ * the mean, in steps of 0.5.
  */
 const targetBins: readonly number[] = Array.from({ length: 9 }, (_, i) => (i - 4) / 2)
 
 export const getTargetBins = ({ version }: TableLayout): readonly number[] =>
-  version ? targetBins : steppedTargetValues
+  version === 2 ? targetBins : steppedTargetValues
 
 /**
  * Returns the options of a model's last layer: `regression` for one linear output, `steppedTarget`
@@ -114,7 +121,7 @@ export function getHeadOptions(layout: TableLayout | null | undefined): {
   steppedTarget?: true
 } {
   if (!isRegressionLayout(layout)) return {}
-  return layout?.version ? { regression: true } : { steppedTarget: true }
+  return layout?.version === 2 ? { regression: true } : { steppedTarget: true }
 }
 
 /** Returns the label's categories, or for a regression the centers of its bins as text. */

@@ -33,9 +33,12 @@ export const imageFormatSchema = z
     },
   )
   .refine(
-    ({ kind, imageShape }) =>
-      Math.max(...imageShape) <= PASSAGE_BYTES ||
-      (kind === 'rows' && countImageBytes(imageShape) === imageShape[1]),
+    ({ kind, imageShape }) => {
+      const [, width] = imageShape
+      const isFeatureVector = kind === 'rows' && countImageBytes(imageShape) === width
+      // Only a feature vector may be longer than a passage of text.
+      return isFeatureVector || Math.max(...imageShape) <= PASSAGE_BYTES
+    },
     {
       path: ['imageShape'],
       message: `allowed: at most ${PASSAGE_BYTES} in each direction`,
@@ -107,15 +110,16 @@ export function computePreparedFileSizes(
   const exampleBytes = countImageBytes(manifest.imageShape)
   return {
     'train.bin': trainCount * exampleBytes,
-    'train-records.bin': trainCount * 4,
-    'train-owners.bin': manifest.owners === undefined ? 0 : trainCount * 4,
+    'train-records.bin': trainCount * Uint32Array.BYTES_PER_ELEMENT,
+    'train-owners.bin':
+      manifest.owners === undefined ? 0 : trainCount * Uint32Array.BYTES_PER_ELEMENT,
     'train-by-owner.bin': manifest.owners === undefined ? 0 : trainCount * exampleBytes,
     'test.bin': manifest.testRecords * exampleBytes,
     'test-labels.bin': manifest.testRecords,
   }
 }
 
-/** A stored file: either a file of the data set or a part of one. */
+/** A file as it is stored. A large file of a data set is stored as several parts. */
 export interface StoredFile {
   name: string
   bytes: number
@@ -124,8 +128,8 @@ export interface StoredFile {
 }
 
 /**
- * Returns the stored files for a file of the data set. Parts of `train.bin` are `train-1.bin`,
- * `train-2.bin`, ...
+ * Returns the parts in which a file of the data set is stored, or the file itself if it is not
+ * split. The parts of `train.bin` are `train-1.bin`, `train-2.bin`, ...
  */
 export function listStoredFiles(manifest: DatasetManifest, name: PreparedFileName): StoredFile[] {
   const blocks = manifest.blocks?.[name]

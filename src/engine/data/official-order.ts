@@ -9,27 +9,26 @@ import type { ImageRecords, PublishedDataset } from './dataset.ts'
 import { datasetFormats, isPublishedDatasetName } from './sets/index.ts'
 
 /**
- * Returns the positions of the training files (`batches`) in their official order, which is
- * recognized by hashes of their labels. Unless all are recognized, the order stays as it is.
+ * Returns the positions of the training files in their official order. Each file is recognized by
+ * the hash of its labels. Unless all files are recognized, the order stays as it is.
  */
 export function findOfficialOrder(
   { officialOrder }: PublishedDataset,
-  batches: ImageRecords[],
+  trainFiles: ImageRecords[],
 ): number[] {
-  const identityOrder = [...batches.keys()]
-  if (officialOrder?.labelsSha256.length !== batches.length) return identityOrder
-  const digests = batches.map(hashLabels)
+  const identityOrder = [...trainFiles.keys()]
+  if (officialOrder?.labelsSha256.length !== trainFiles.length) return identityOrder
+  const digests = trainFiles.map(hashLabels)
   const positions = officialOrder.labelsSha256.map((digest) => digests.indexOf(digest))
   return positions.includes(-1) ? identityOrder : positions
 }
 
-const hashLabels = (batch: ImageRecords): string =>
-  bytesToHex(
-    sha256(Uint8Array.from({ length: batch.count }, (_, record) => batch.getLabel(record))),
-  )
+const hashLabels = (file: ImageRecords): string =>
+  bytesToHex(sha256(Uint8Array.from({ length: file.count }, (_, record) => file.getLabel(record))))
 
 /**
- * Returns the warning for a user's indices into a copy that lacks the official order, or else null.
+ * Returns a warning if this copy of the data set is not in the official order, because the indices
+ * of a user's own partition then select other images. Otherwise returns null.
  */
 export function describeUnofficialOrder(dataset: string, orderChecksum: number): string | null {
   if (!isPublishedDatasetName(dataset)) return null

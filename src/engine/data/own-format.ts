@@ -29,9 +29,9 @@ const isChannelList = (values: number[]) =>
   [1, 3].includes(values.length) && values.every(Number.isFinite)
 
 /**
- * Returns the input shape [height, width, channels] of an imported model, whose graph the setting
- * `layers` has as JSON; undefined for other layers. This is called often, so the JSON is not
- * parsed.
+ * Returns the input shape [height, width, channels] of an imported model, or undefined if the model
+ * is not imported. The setting `layers` holds an imported model's graph as JSON. This function is
+ * called often, so it searches the JSON without parsing it.
  */
 export const findImportedInputShape = (layers = ''): number[] | undefined =>
   /"input":\[(\d+),(\d+),(\d)\]/.exec(layers)?.slice(1).map(Number)
@@ -52,7 +52,8 @@ export function resolveOwnImageFormat({
   layers,
 }: OwnImageSettings): ImageFormat {
   const { mean, std } = parseImageStatistics(imageStatistics) ?? cifarFormats.cifar10
-  const channels = findImportedInputShape(layers)?.[2] === 1 ? 1 : Math.max(mean.length, std.length)
+  const [, , importedChannels] = findImportedInputShape(layers) ?? []
+  const channels = importedChannels === 1 ? 1 : Math.max(mean.length, std.length)
   const fitToChannels = (values: number[]) =>
     values.length === channels ? values : new Array(channels).fill(sum(values) / values.length)
   return {

@@ -37,8 +37,8 @@ it('reads lists and objects alike, and keeps the order in the compact form', () 
       shards,
       count: 5,
       end: 30,
-      shared: 0,
-      leaked: 0,
+      sharedCount: 0,
+      leakedCount: 0,
     })
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(999_999), { minLength: 2 }), ([first, ...others]) => {

@@ -15,9 +15,12 @@ import { quoteValue } from '../base/errors.ts'
 import { memoizeByText } from '../base/memoize.ts'
 import { parseJsonText, TextError } from '../text/text-bytes.ts'
 
-/** More examples than any data set or folder has. */
+/** The limit for an index. No data set or folder has this many examples. */
 const MAX_EXAMPLES = 1_000_000
-/** Enough for 60,000 indices in any order, and for about 200,000 in sorted shards. */
+/**
+ * The maximum length of the compact form, in characters. It is enough for 60,000 indices in any
+ * order, and for about 200,000 in sorted shards.
+ */
 const MAX_INDICES_LENGTH = 250_000
 /** Indented JSON has up to 20 characters for an index. */
 export const MAX_INDICES_FILE_LENGTH = 5_000_000
@@ -34,9 +37,9 @@ export interface OwnIndices {
   /** The test indices by rank. Absent if workers have no test splits of their own. */
   tests?: readonly (readonly number[])[]
   /** The number of indices that are in several shards. */
-  shared: number
+  sharedCount: number
   /** The number of test indices that are also in a training shard. */
-  leaked: number
+  leakedCount: number
   /** The total number of training indices. */
   count: number
   /** The largest index plus one. */
@@ -83,11 +86,15 @@ function parseShardLists(text: string): unknown[] {
   }
 }
 
+/** Returns whether the entry is an object with exactly the keys `train` and `test`. */
+function isTrainTestPair(entry: unknown): boolean {
+  if (!entry || Array.isArray(entry)) return false
+  return String(Object.keys(entry).sort()) === 'test,train'
+}
+
 function validateShards(entries: unknown[]): OwnIndices {
   if (entries.length === 0) throw new TextError(`it has no shards; allowed: ${EXPECTED_SYNTAX}`)
-  const hasTestSplits = entries.every(
-    (entry) => entry && !Array.isArray(entry) && String(Object.keys(entry).sort()) === 'test,train',
-  )
+  const hasTestSplits = entries.every(isTrainTestPair)
   const shards = entries.map((entry, rank) =>
     validateIndexList(hasTestSplits ? Object(entry).train : entry, `shard ${rank}`),
   )
@@ -120,8 +127,8 @@ function validateShards(entries: unknown[]): OwnIndices {
     tests,
     count: trainIndices.length,
     end,
-    shared: sharedIndices.size,
-    leaked: testIndices.filter((index) => seenIndices.has(index)).length,
+    sharedCount: sharedIndices.size,
+    leakedCount: testIndices.filter((index) => seenIndices.has(index)).length,
   }
 }
 
@@ -141,12 +148,18 @@ function validateIndexList(list: unknown, listName: string): number[] {
   return list
 }
 
+/** A base64 digit has five bits of the value. Its sixth bit says that more digits follow. */
+const VALUE_BITS = 5
+const CONTINUATION_BIT = 1 << VALUE_BITS
+const VALUE_MASK = CONTINUATION_BIT - 1
+
 function encodeVlq(indices: readonly number[]): string {
   let text = ''
   for (const [i, index] of indices.entries()) {
     const delta = index - (indices[i - 1] ?? 0)
     let bits = 2 * Math.abs(delta) + Number(delta < 0)
-    for (; bits >= 32; bits >>= 5) text += BASE64_DIGITS[32 + (bits & 31)]
+    for (; bits > VALUE_MASK; bits >>= VALUE_BITS)
+      text += BASE64_DIGITS[CONTINUATION_BIT + (bits & VALUE_MASK)]
     text += BASE64_DIGITS[bits]
   }
   return text
@@ -158,15 +171,16 @@ function decodeVlq(text: string): number[] {
   let placeValue = 1
   for (const character of text) {
     const digit = BASE64_DIGITS.indexOf(character)
-    bits += (digit & 31) * placeValue
-    placeValue *= 32
-    if (digit >= 32) continue
+    bits += (digit & VALUE_MASK) * placeValue
+    placeValue *= 2 ** VALUE_BITS
+    if (digit >= CONTINUATION_BIT) continue
     const delta = bits % 2 === 0 ? bits / 2 : (1 - bits) / 2
     indices.push((indices.at(-1) ?? 0) + delta)
     bits = 0
     placeValue = 1
   }
-  if (placeValue > 1) throw new TextError(`it is no JSON; allowed: ${EXPECTED_SYNTAX}`)
+  const endsInsideNumber = placeValue > 1
+  if (endsInsideNumber) throw new TextError(`it is no JSON; allowed: ${EXPECTED_SYNTAX}`)
   return indices
 }
 

@@ -24,9 +24,9 @@ export function partitionByOwner(
   {
     workers,
     seed,
-    enough = Number.POSITIVE_INFINITY,
-    records = 'images',
-  }: { workers: number; seed: number; enough?: number; records?: string },
+    targetExampleCount = Number.POSITIVE_INFINITY,
+    exampleNoun = 'images',
+  }: { workers: number; seed: number; targetExampleCount?: number; exampleNoun?: string },
 ): Partition {
   const countByOwner = new Map<number, number>()
   for (const classOwners of ownersByClass)
@@ -36,14 +36,14 @@ export function partitionByOwner(
   const workerByOwner = new Map<number, number>()
   let exampleCount = 0
   for (const owner of shuffle(owners, randomStream(seed, 'owners'))) {
-    if (exampleCount >= enough) break
+    if (exampleCount >= targetExampleCount) break
     exampleCount += countByOwner.get(owner) ?? 0
     workerByOwner.set(owner, workerByOwner.size % workers)
   }
   if (workerByOwner.size < workers)
     throw new LabError(
       'partition',
-      `workers: got ${workers}, but the ${exampleCount} ${records} belong to ${workerByOwner.size} owners, and each worker needs one; take at most ${workerByOwner.size} workers, or more ${records}`,
+      `workers: got ${workers}, but the ${exampleCount} ${exampleNoun} belong to ${workerByOwner.size} owners, and each worker needs one; take at most ${workerByOwner.size} workers, or more ${exampleNoun}`,
     )
   const counts = Array.from({ length: workers }, () => ownersByClass.map(() => 0))
   const pieces: Partition['pieces'] = counts.map(() => [])
@@ -61,10 +61,11 @@ export function partitionByOwner(
 
 /** Returns the position of each example after a stable sort by owner (a counting sort). */
 export function computeOwnerSortPositions(owners: Uint32Array): Uint32Array {
+  const countByOwner: number[] = []
+  for (const owner of owners) countByOwner[owner] = (countByOwner[owner] ?? 0) + 1
   const nextPosition: number[] = []
-  for (const owner of owners) nextPosition[owner] = (nextPosition[owner] ?? 0) + 1
   let start = 0
-  for (const [owner, count = 0] of nextPosition.entries()) {
+  for (const [owner, count = 0] of countByOwner.entries()) {
     nextPosition[owner] = start
     start += count
   }

@@ -195,7 +195,7 @@ describe('partition', () => {
     expect(() => drawPartition({ ...options, workers: 11 })).toThrow(
       /workers: got 11 for 10 images; take at most 10/,
     )
-    expect(() => drawPartition({ ...options, workers: 11, records: 'passages' })).toThrow(
+    expect(() => drawPartition({ ...options, workers: 11, exampleNoun: 'passages' })).toThrow(
       'for 10 passages; take at most 10 workers, or more passages',
     )
     expect(() => drawPartition({ ...options, workers: 0 })).toThrow(/workers: got 0/)

@@ -54,21 +54,25 @@ export interface PartitionOptions {
   /** The Dirichlet concentration: large values give nearly IID shards, small ones skewed shards. */
   alpha: number
   seed: number
-  /** The number of classes for each worker, in the scheme `classes`. */
+  /** The number of classes for each worker, in the scheme `classCount`. */
   classesPerWorker?: number
   /**
    * The Dirichlet concentration of the shards' sizes (quantity skew), for the schemes `iid` and
    * `dirichlet`. With 0, all shards are equally large.
    */
   sizeAlpha?: number
-  /** Whether shards of ten examples or fewer can differ in size. Default: true. */
+  /**
+   * Whether `sizeAlpha` also varies the sizes when the mean shard has ten examples or fewer.
+   * Default: true.
+   */
   variesTinyShards?: boolean
   /**
-   * Whether the groups of a Dirichlet draw are about equally large. Default: false, as published.
+   * The scheme `dirichlet` divides the workers into groups (see `DIRICHLET_GROUP_SIZE`). This makes
+   * the groups about equally large. Default: false, as in the published procedure.
    */
   balancesGroups?: boolean
   /** The plural noun for the examples in messages. Default: "images". */
-  records?: string
+  exampleNoun?: string
 }
 
 /**
@@ -78,8 +82,8 @@ export interface PartitionOptions {
 export const DIRICHLET_GROUP_SIZE = 10
 const MAX_TRIES = 10_000
 /**
- * The most random numbers that `dirichlet-uneven` draws before it gives up. They block the page,
- * and this many take about half a second.
+ * The most random numbers that `dirichlet-uneven` draws before it gives up. Drawing blocks the
+ * page, and this many draws take about half a second.
  */
 const MAX_DRAWS = 2_000_000
 /**
@@ -91,10 +95,11 @@ export const MIN_ALPHA = 0.001
  * Divides images among workers. The same seed gives the same shards on every peer.
  *
  * `dirichlet` is the procedure of Lin et al. 2021 (`build_non_iid_by_dirichlet`). For each group of
- * at most ten workers and each class, it draws proportions ~ Dirichlet(alpha), with none for
- * workers that are already full. It repeats this until the smallest chunk is at least half the
- * mean, and then cuts the sequence of all chunks into equal shards. Only `balancesGroups` departs
- * from the source: see `listGroupSizes`.
+ * at most ten workers and each class, it draws proportions ~ Dirichlet(alpha), leaving out the
+ * workers that are already full. The examples that a worker gets from these draws are its chunk.
+ * The draws are repeated until the smallest chunk is at least half the mean. Then all chunks are
+ * concatenated and cut into equal shards. Only `balancesGroups` departs from the published
+ * procedure: see `listGroupSizes`.
  *
  * The draw only decides how many images of a class a shard gets. Which ones they are follows from a
  * seeded rotation of the class's list. So a shard consists of a few contiguous parts of a file
@@ -103,14 +108,14 @@ export const MIN_ALPHA = 0.001
  * than images
  */
 export function drawPartition(options: PartitionOptions): Partition {
-  const { classCounts, workers, scheme, alpha, seed, records = 'images' } = options
+  const { classCounts, workers, scheme, alpha, seed, exampleNoun = 'images' } = options
   const total = sum(classCounts)
   if (!(workers >= 1))
     throw new LabError('partition', `workers: got ${workers}; at least 1 is needed`)
   if (workers > total)
     throw new LabError(
       'partition',
-      `workers: got ${workers} for ${total} ${records}; take at most ${total} workers, or more ${records}`,
+      `workers: got ${workers} for ${total} ${exampleNoun}; take at most ${total} workers, or more ${exampleNoun}`,
     )
   if (scheme.startsWith('dirichlet') && !(alpha >= MIN_ALPHA))
     throw new LabError(
@@ -138,27 +143,27 @@ function drawClassCounts(
     sizeAlpha = 0,
     variesTinyShards,
     balancesGroups = false,
-    records = 'images',
+    exampleNoun = 'images',
   }: PartitionOptions,
   random: RandomSource,
 ) {
   if (scheme === 'classes')
     return drawFixedClassCounts(classCounts, workers, classesPerWorker, random)
   if (scheme === 'dirichlet-uneven')
-    return drawUnevenDirichletCounts(classCounts, workers, alpha, random, records)
+    return drawUnevenDirichletCounts(classCounts, workers, alpha, random, exampleNoun)
   const total = sum(classCounts)
   const labels = new Uint16Array(total)
-  let filled = 0
+  let filledCount = 0
   classCounts.forEach((count, label) => {
-    labels.fill(label, filled, filled + count)
-    filled += count
+    labels.fill(label, filledCount, filledCount + count)
+    filledCount += count
   })
   shuffle(labels, random)
   const groupSizes = listGroupSizes(workers, { balancesGroups })
   const sequence =
     scheme === 'iid'
       ? toUnitRuns(labels)
-      : drawDirichletSequence(labels, classCounts.length, groupSizes, alpha, random, records)
+      : drawDirichletSequence(labels, classCounts.length, groupSizes, alpha, random, exampleNoun)
   return cutIntoShards(
     sequence,
     classCounts.length,
@@ -177,8 +182,9 @@ function toUnitRuns(labels: Uint16Array): LabelRun[] {
 }
 
 /**
- * The published procedure fills groups of ten. Of 11 workers, the last is then alone in its group,
- * and gets an IID shard at any alpha. Balanced, the groups have 6 and 5 workers.
+ * Returns the number of workers in each group. The published procedure fills groups of ten. With 11
+ * workers, the last worker is then alone in its group, and gets an IID shard at any alpha. With
+ * `balancesGroups`, the two groups have 6 and 5 workers.
  */
 function listGroupSizes(workers: number, options: { balancesGroups: boolean }): number[] {
   const groupCount = Math.ceil(workers / DIRICHLET_GROUP_SIZE)
@@ -202,11 +208,11 @@ export function hasUnequalGroups(partition: string, workers: number): boolean {
  */
 function drawDirichletSequence(
   labels: Uint16Array,
-  classes: number,
+  classCount: number,
   groupSizes: number[],
   alpha: number,
   random: RandomSource,
-  records: string,
+  exampleNoun: string,
 ): LabelRun[] {
   const workers = sum(groupSizes)
   const sequence: LabelRun[] = []
@@ -216,10 +222,10 @@ function drawDirichletSequence(
     const end = isLastGroup
       ? labels.length
       : assignedCount + Math.floor((labels.length * groupWorkers) / workers)
-    const counts = new Array<number>(classes).fill(0)
+    const counts = new Array<number>(classCount).fill(0)
     for (let i = assignedCount; i < end; i++) counts[labels[i]]++
     assignedCount = end
-    for (const chunk of drawDirichletChunks(counts, groupWorkers, alpha, random, records))
+    for (const chunk of drawDirichletChunks(counts, groupWorkers, alpha, random, exampleNoun))
       chunk.forEach((count, label) => {
         if (count > 0) sequence.push({ class: label, count })
       })
@@ -233,7 +239,7 @@ function drawDirichletChunks(
   workers: number,
   alpha: number,
   random: RandomSource,
-  records: string,
+  exampleNoun: string,
 ): number[][] {
   const size = sum(counts)
   const drawGamma = createGammaSampler(random, alpha)
@@ -259,7 +265,7 @@ function drawDirichletChunks(
   }
   throw new LabError(
     'partition',
-    `alpha: got ${alpha} with ${workers} workers and ${size} ${records} of ${counts.length} classes; no split left every worker at least half a share. Raise alpha, or use fewer workers or more ${records}`,
+    `alpha: got ${alpha} with ${workers} workers and ${size} ${exampleNoun} of ${counts.length} classes; no split left every worker at least half a share. Raise alpha, or use fewer workers or more ${exampleNoun}`,
   )
 }
 
@@ -284,7 +290,10 @@ function drawProportionsBelowCapacity(
   }
 }
 
-/** The minimum size of a shard of uneven size, unless that is more than half of the mean. */
+/**
+ * The minimum size of a shard when sizes are drawn at random. It is lowered to half of the mean
+ * size where that is smaller.
+ */
 const MIN_SHARD_SIZE = 10
 
 /**
@@ -301,10 +310,8 @@ function drawShardSizes(
   if (alpha === 0) return new Array<number>(workers).fill(shardSize)
   const drawGamma = createGammaSampler(randomStream(seed, 'sizes'), alpha)
   const weights = drawDirichletWeights(drawGamma, workers)
-  const minSize = Math.min(
-    MIN_SHARD_SIZE,
-    variesTinyShards ? Math.max(1, Math.floor(shardSize / 2)) : shardSize,
-  )
+  const halfShardSize = Math.max(1, Math.floor(shardSize / 2))
+  const minSize = Math.min(MIN_SHARD_SIZE, variesTinyShards ? halfShardSize : shardSize)
   const remainingCount = (shardSize - minSize) * workers
   const total = sum(weights)
   let cumulativeShare = 0
@@ -333,8 +340,8 @@ function drawDirichletWeights(drawGamma: () => number, count: number): number[] 
 }
 
 /** Cuts a sequence of labels into shards of these sizes. Returns counts[worker][class]. */
-function cutIntoShards(sequence: LabelRun[], classes: number, sizes: number[]): number[][] {
-  const counts = sizes.map(() => new Array<number>(classes).fill(0))
+function cutIntoShards(sequence: LabelRun[], classCount: number, sizes: number[]): number[][] {
+  const counts = sizes.map(() => new Array<number>(classCount).fill(0))
   let worker = 0
   let freeInShard = sizes[0]
   for (const run of sequence) {
@@ -354,9 +361,9 @@ function cutIntoShards(sequence: LabelRun[], classes: number, sizes: number[]): 
 }
 
 /**
- * Gives every worker exactly this many classes (Li et al. 2022; in McMahan et al. 2017, about this
- * many). Each class is divided evenly among the workers that have it. If there are more classes
- * than workers times classes per worker, some belong to nobody.
+ * Gives every worker exactly `classesPerWorker` classes, as Li et al. 2022 do. (In McMahan et al.
+ * 2017, the number is only approximate.) Each class is divided evenly among the workers that have
+ * it. If there are more classes than `workers * classesPerWorker`, some belong to nobody.
  */
 function drawFixedClassCounts(
   classCounts: number[],
@@ -396,7 +403,7 @@ function drawUnevenDirichletCounts(
   workers: number,
   alpha: number,
   random: RandomSource,
-  records: string,
+  exampleNoun: string,
 ): number[][] {
   const drawGamma = createGammaSampler(random, alpha)
   const minSize = Math.min(MIN_SHARD_SIZE, Math.floor(sum(classCounts) / workers / 2))
@@ -422,7 +429,7 @@ function drawUnevenDirichletCounts(
   }
   throw new LabError(
     'partition',
-    `alpha: got ${alpha} with ${workers} workers; no split left every worker at least ${minSize} ${records}. Raise alpha, or use fewer workers or more ${records}`,
+    `alpha: got ${alpha} with ${workers} workers; no split left every worker at least ${minSize} ${exampleNoun}. Raise alpha, or use fewer workers or more ${exampleNoun}`,
   )
 }
 
@@ -431,16 +438,16 @@ function drawUnevenDirichletCounts(
  * on, and wrap around at the end of the class.
  */
 function assignPieces(counts: number[][], classCounts: number[], random: RandomSource): Piece[][] {
-  const rotation = classCounts.map((count) => (count > 0 ? random.integer(count) : 0))
+  const startOffsets = classCounts.map((count) => (count > 0 ? random.integer(count) : 0))
   const assignedByClass = classCounts.map(() => 0)
   return counts.map((row) =>
     row.flatMap((count, label) => {
-      const start = (rotation[label] + assignedByClass[label]) % (classCounts[label] || 1)
+      const start = (startOffsets[label] + assignedByClass[label]) % (classCounts[label] || 1)
       assignedByClass[label] += count
-      const beforeEnd = Math.min(count, classCounts[label] - start)
+      const countBeforeWrap = Math.min(count, classCounts[label] - start)
       return [
-        { class: label, start, count: beforeEnd },
-        { class: label, start: 0, count: count - beforeEnd },
+        { class: label, start, count: countBeforeWrap },
+        { class: label, start: 0, count: count - countBeforeWrap },
       ].filter((piece) => piece.count > 0)
     }),
   )
@@ -454,8 +461,8 @@ export interface ShardSizeSettings {
 }
 
 /**
- * Returns whether shards are so small that `drawVersion` 4 gives them other sizes than later
- * versions.
+ * Returns whether the shards have random sizes and are very small. The sizes of such shards depend
+ * on the setting `drawVersion`: version 4 draws them differently from later versions.
  */
 export const hasSmallUnevenShards = (
   { partition, sizeAlpha }: Pick<ShardSizeSettings, 'partition' | 'sizeAlpha'>,

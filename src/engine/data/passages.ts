@@ -30,7 +30,11 @@ const tokenTable = buildNormalizationTable(textFormat)
  * Tokenizes a text and returns its passages, concatenated. A remainder that is too short is
  * dropped.
  */
-export const splitIntoPassages = (text: string): Uint8Array => createPassageSplitter()(text, true)
+export function splitIntoPassages(text: string): Uint8Array {
+  const splitPiece = createPassageSplitter()
+  const isLast = true
+  return splitPiece(text, isLast)
+}
 
 /**
  * Returns a streaming form of `splitIntoPassages`: a function that takes the next piece of a text,
@@ -92,5 +96,7 @@ function buildWindowBatch(tokens: Uint8Array, offsets: readonly number[], contex
     bytes.set(tokens.subarray(offset, offset + context), i * context)
     labels.set(tokens.subarray(offset + 1, offset + 1 + context), i * context)
   }
-  return { images: { bytes, crops: new Int8Array(offsets.length * 3), table: tokenTable }, labels }
+  // A batch has three crop values for each example. Zeros leave the tokens unchanged.
+  const crops = new Int8Array(offsets.length * 3)
+  return { images: { bytes, crops, table: tokenTable }, labels }
 }

@@ -42,14 +42,17 @@ export interface PrepareOptions {
   source: string
   onProgress?: (fraction: number) => void
   /**
-   * Called after every thousand images, so that a server can answer requests. It throws to cancel.
+   * Awaited after every thousand images, so that a server can answer requests in between. The
+   * callback may throw to cancel the preparation.
    */
   pause?: () => Promise<void>
 }
 
 const IMAGES_PER_PAUSE = 1_000
+const UINT32_BYTES = 4
+const LITTLE_ENDIAN = true
 /**
- * This many consecutive zeros count as damage. They are two black images of CIFAR, or eight of
+ * This many consecutive zero bytes count as damage. That is two black images of CIFAR, or eight of
  * MNIST.
  */
 const MIN_ZERO_RUN_BYTES = 6_144
@@ -61,45 +64,45 @@ const MIN_ZERO_RUN_BYTES = 6_144
  * @throws LabError `dataset` that names the file and the byte offset of the first mistake
  */
 export async function prepareImages(
-  format: PublishedDataset,
+  dataset: PublishedDataset,
   files: OfficialFiles,
   options: PrepareOptions,
 ): Promise<PreparedDataset> {
   if (files.train.length === 0)
     throw new LabError(
       'dataset',
-      `${format.title}: no training file (expected ${format.trainFiles.join(', ')}).`,
+      `${dataset.title}: no training file (expected ${dataset.trainFiles.join(', ')}).`,
     )
-  const { train, test } = getFileFormat(format).readRecords(format, files, options.partial)
-  const trainRecords = countRecords(train)
-  const testRecords = countRecords(test)
+  const { train, test } = getFileFormat(dataset).readRecords(dataset, files, options.partial)
+  const trainCount = countRecords(train)
+  const testCount = countRecords(test)
 
-  const trainClassCounts = format.classNames.map(() => 0)
+  const trainClassCounts = dataset.classNames.map(() => 0)
   for (const records of train)
     for (let record = 0; record < records.count; record++)
       trainClassCounts[records.getLabel(record)]++
   const nextPositionByClass = computeStartOffsets(trainClassCounts)
 
-  const exampleBytes = countImageBytes(format.imageShape)
-  const totalRecords = trainRecords + testRecords
-  let doneRecords = 0
+  const exampleBytes = countImageBytes(dataset.imageShape)
+  const totalCount = trainCount + testCount
+  let copiedCount = 0
   const advanceProgress = async () => {
-    doneRecords++
-    if (doneRecords % IMAGES_PER_PAUSE !== 0) return
-    options.onProgress?.(doneRecords / totalRecords)
+    copiedCount++
+    if (copiedCount % IMAGES_PER_PAUSE !== 0) return
+    options.onProgress?.(copiedCount / totalCount)
     await options.pause?.()
   }
 
-  const trainBytes = new Uint8Array(trainRecords * exampleBytes)
-  const originalRecords = new Uint8Array(trainRecords * 4)
-  const originalRecordsView = new DataView(originalRecords.buffer)
-  const owners = train.every(({ getOwner }) => getOwner) ? new Uint32Array(trainRecords) : null
+  const trainBytes = new Uint8Array(trainCount * exampleBytes)
+  const recordNumbers = new Uint8Array(trainCount * UINT32_BYTES)
+  const recordNumbersView = new DataView(recordNumbers.buffer)
+  const owners = train.every(({ getOwner }) => getOwner) ? new Uint32Array(trainCount) : null
   /** Owners are numbered in the order in which they appear. */
   const indexByOwner = new Map<number, number>()
   let firstRecord = 0
-  for (const fileIndex of findOfficialOrder(format, train)) {
+  for (const fileIndex of findOfficialOrder(dataset, train)) {
     const records = train[fileIndex]
-    const checkImage = createZeroRunCheck(files.train[fileIndex]?.name ?? format.title, options)
+    const checkImage = createZeroRunCheck(files.train[fileIndex]?.name ?? dataset.title, options)
     for (let record = 0; record < records.count; record++) {
       const position = nextPositionByClass[records.getLabel(record)]++
       records.copyImage(record, trainBytes, position * exampleBytes)
@@ -107,7 +110,7 @@ export async function prepareImages(
         record,
         trainBytes.subarray(position * exampleBytes, (position + 1) * exampleBytes),
       )
-      originalRecordsView.setUint32(position * 4, firstRecord + record, true)
+      recordNumbersView.setUint32(position * UINT32_BYTES, firstRecord + record, LITTLE_ENDIAN)
       if (owners) {
         const owner = records.getOwner?.(record) ?? 0
         if (!indexByOwner.has(owner)) indexByOwner.set(owner, indexByOwner.size)
@@ -118,11 +121,11 @@ export async function prepareImages(
     firstRecord += records.count
   }
 
-  const testBytes = new Uint8Array(testRecords * exampleBytes)
-  const testLabels = new Uint8Array(testRecords)
+  const testBytes = new Uint8Array(testCount * exampleBytes)
+  const testLabels = new Uint8Array(testCount)
   let position = 0
   for (const [fileIndex, records] of test.entries()) {
-    const checkImage = createZeroRunCheck(files.test[fileIndex]?.name ?? format.title, options)
+    const checkImage = createZeroRunCheck(files.test[fileIndex]?.name ?? dataset.title, options)
     for (let record = 0; record < records.count; record++, position++) {
       records.copyImage(record, testBytes, position * exampleBytes)
       checkImage(record, testBytes.subarray(position * exampleBytes, (position + 1) * exampleBytes))
@@ -132,28 +135,28 @@ export async function prepareImages(
   }
 
   const subsetNote = options.partial
-    ? ` (a part: ${trainRecords} training and ${testRecords} test images)`
+    ? ` (a part: ${trainCount} training and ${testCount} test images)`
     : ''
   const manifest: DatasetManifest = {
     schema: 'tabswarm/dataset/1',
-    name: format.name,
-    title: format.title,
-    classes: format.classNames.length,
-    classNames: format.classNames,
-    imageShape: format.imageShape,
-    mean: format.mean,
-    std: format.std,
-    canFlip: format.canFlip,
+    name: dataset.name,
+    title: dataset.title,
+    classes: dataset.classNames.length,
+    classNames: dataset.classNames,
+    imageShape: dataset.imageShape,
+    mean: dataset.mean,
+    std: dataset.std,
+    canFlip: dataset.canFlip,
     trainClassCounts,
-    testRecords,
+    testRecords: testCount,
     ...(owners && { owners: indexByOwner.size }),
-    source: `${options.source}${subsetNote}; ${format.credit}`,
+    source: `${options.source}${subsetNote}; ${dataset.credit}`,
   }
   return {
     manifest,
     files: {
       'train.bin': trainBytes,
-      'train-records.bin': originalRecords,
+      'train-records.bin': recordNumbers,
       ...(owners && buildOwnersFiles(owners, trainBytes)),
       'test.bin': testBytes,
       'test-labels.bin': testLabels,
@@ -162,21 +165,22 @@ export async function prepareImages(
 }
 
 /**
- * An interrupted copy can leave a file at its full size, with zeros where it was not written.
- * Returns a check for the file's images, in their order.
+ * Returns a function that is called with each image of a file, in order, and throws at a long run
+ * of zeros. An interrupted copy can leave a file at its full size, with zeros where nothing was
+ * written.
  */
 function createZeroRunCheck(
   fileName: string,
   { partial }: PrepareOptions,
 ): (record: number, image: Uint8Array) => void {
-  let blackImages = 0
+  let consecutiveBlackImages = 0
   return (record, image) => {
-    blackImages = image.some((value) => value !== 0) ? 0 : blackImages + 1
-    if (partial || blackImages * image.length < MIN_ZERO_RUN_BYTES) return
+    consecutiveBlackImages = image.some((value) => value !== 0) ? 0 : consecutiveBlackImages + 1
+    if (partial || consecutiveBlackImages * image.length < MIN_ZERO_RUN_BYTES) return
     const advice = 'Copy it again, or pass --part if black images are meant.'
     throw new LabError(
       'dataset',
-      `${fileName}: damaged: several images from record ${record + 1 - blackImages} on are all zeros. ${advice}`,
+      `${fileName}: damaged: several images from record ${record + 1 - consecutiveBlackImages} on are all zeros. ${advice}`,
     )
   }
 }
@@ -196,8 +200,9 @@ function buildOwnersFiles(
       images.subarray(position * exampleBytes, (position + 1) * exampleBytes),
       sortedPosition * exampleBytes,
     )
-  const ownersView = new DataView(new ArrayBuffer(owners.length * 4))
-  for (const [position, owner] of owners.entries()) ownersView.setUint32(position * 4, owner, true)
+  const ownersView = new DataView(new ArrayBuffer(owners.length * UINT32_BYTES))
+  for (const [position, owner] of owners.entries())
+    ownersView.setUint32(position * UINT32_BYTES, owner, LITTLE_ENDIAN)
   return {
     'train-owners.bin': new Uint8Array(ownersView.buffer),
     'train-by-owner.bin': sortedImages,

@@ -97,8 +97,9 @@ export function openPreparedDataset(
 }
 
 /**
- * Returns the reader of each example's owner, the person to whom it belongs, if that is known. The
- * classes of texts are their authors, and so their owners too.
+ * Returns the function that reads each example's owner (the person to whom it belongs), or
+ * undefined if the owners are unknown. In a data set of texts, the class of an example is its
+ * author, who is also its owner.
  */
 function chooseOwnersReader(
   { kind, owners, trainClassCounts }: DatasetManifest,

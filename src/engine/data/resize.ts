@@ -14,18 +14,21 @@ function cubicKernel(distance: number): number {
 }
 
 /**
- * Returns the filter taps along one axis: for each output pixel, the four nearest input pixels
- * (`at`) and their weights. Beyond the edge, the last pixel repeats.
+ * Returns the filter taps along one axis: for each output pixel, the four nearest input pixels and
+ * their weights. Beyond the edge, the last pixel repeats.
  */
 export function computeBicubicTaps(
   inputSize: number,
   outputSize: number,
-): { at: number; weight: number }[][] {
+): { inputIndex: number; weight: number }[][] {
   return Array.from({ length: outputSize }, (_, i) => {
     const center = ((i + 0.5) * inputSize) / outputSize - 0.5
     return [-1, 0, 1, 2].map((offset) => {
-      const at = Math.floor(center) + offset
-      return { at: Math.max(0, Math.min(inputSize - 1, at)), weight: cubicKernel(center - at) }
+      const tapPosition = Math.floor(center) + offset
+      return {
+        inputIndex: Math.max(0, Math.min(inputSize - 1, tapPosition)),
+        weight: cubicKernel(center - tapPosition),
+      }
     })
   })
 }
@@ -49,7 +52,10 @@ export function resizeBicubic(
         let sum = 0
         for (const y of rowTaps)
           for (const x of columnTaps)
-            sum += y.weight * x.weight * image[(y.at * width + x.at) * channels + channel]
+            sum +=
+              y.weight *
+              x.weight *
+              image[(y.inputIndex * width + x.inputIndex) * channels + channel]
         result[outputIndex++] = sum
       }
   return result

@@ -6,16 +6,16 @@ import { countImageBytes, type Dataset } from './dataset.ts'
 
 const MAX_IMAGES_PER_REQUEST = 5_000
 
-/** A `gap` for images that are spread over the whole file. */
+/** A suitable `maxGap` for images that are spread over the whole file. */
 export const SCATTERED_GAP = 50
 
 export interface ScatteredOptions {
   /** Reads images [start, start + count) of the file. */
   read(start: number, count: number): Promise<Uint8Array>
   /**
-   * The most unneeded images that a request may span, because another request would take longer.
+   * The longest run of unneeded images that is read along with the needed ones, to save a request.
    */
-  gap: number
+  maxGap: number
   onProgress?(fraction: number): void
 }
 
@@ -30,23 +30,26 @@ export async function readScattered(
 ): Promise<Uint8Array> {
   const exampleBytes = countImageBytes(manifest.imageShape)
   const images = new Uint8Array(positions.length * exampleBytes)
-  const order = Uint32Array.from(positions.keys()).sort((a, b) => positions[a] - positions[b])
-  // Each iteration makes one request, for the images order[first] to order[next - 1].
-  for (let first = 0, next = 0; first < order.length; first = next) {
-    const start = positions[order[first]]
+  const sortedIndices = Uint32Array.from(positions.keys()).sort(
+    (a, b) => positions[a] - positions[b],
+  )
+  // Each iteration makes one request, for the images sortedIndices[first] to sortedIndices[next -
+  // 1].
+  for (let first = 0, next = 0; first < sortedIndices.length; first = next) {
+    const start = positions[sortedIndices[first]]
     let end = start
     while (
-      next < order.length &&
-      positions[order[next]] <= end + options.gap &&
-      positions[order[next]] < start + MAX_IMAGES_PER_REQUEST
+      next < sortedIndices.length &&
+      positions[sortedIndices[next]] <= end + options.maxGap &&
+      positions[sortedIndices[next]] < start + MAX_IMAGES_PER_REQUEST
     )
-      end = positions[order[next++]] + 1
+      end = positions[sortedIndices[next++]] + 1
     const bytes = await options.read(start, end - start)
-    for (const i of order.subarray(first, next)) {
+    for (const i of sortedIndices.subarray(first, next)) {
       const offset = (positions[i] - start) * exampleBytes
       images.set(bytes.subarray(offset, offset + exampleBytes), i * exampleBytes)
     }
-    options.onProgress?.(next / order.length)
+    options.onProgress?.(next / sortedIndices.length)
   }
   return images
 }

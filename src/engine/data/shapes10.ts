@@ -19,7 +19,8 @@ const LIGHTER_FRACTION = 0.75
 /** The range of a background's red, green and blue. */
 const BACKGROUND_RANGE = [60, 150] as const
 /**
- * An image's owner follows from the bins of its background's three channels, with this many each.
+ * Each image has a synthetic owner, which stands in for a person such as a writer. The owner
+ * follows from the background color, whose three channels are each divided into this many bins.
  */
 const OWNER_BINS = 4
 
@@ -84,6 +85,7 @@ const manifest: DatasetManifest = {
  */
 export const shapes10: Dataset = {
   manifest,
+  /** The training images are sorted by class. In their original order, the classes take turns. */
   async trainRecords() {
     const classes = distanceByLabel.length
     return Uint32Array.from(
@@ -127,8 +129,8 @@ function renderImages(count: number, getKey: (i: number) => ImageKey): Uint8Arra
 }
 
 /**
- * Rendering takes a tenth of a short run, and comparisons train many runs on the same images. All
- * of them together have 37 MB.
+ * Caches rendered images, because rendering takes a tenth of a short run, and comparisons train
+ * many runs on the same images. The whole data set takes 37 MB.
  */
 const imageCache = new Map<string, Uint8Array>()
 
@@ -158,7 +160,10 @@ function drawImageParameters(split: string, label: number, index: number) {
   return { random, radius, centerX, centerY, tilt, background, foreground }
 }
 
-/** Returns an image's synthetic owner, whose digits are the bins of the background's channels. */
+/**
+ * Returns an image's synthetic owner: the bins of the background's three channels, read as the
+ * digits of a number in base `OWNER_BINS`.
+ */
 function computeOwner({ background }: { background: number[] }): number {
   const [low, high] = BACKGROUND_RANGE
   return background.reduce(

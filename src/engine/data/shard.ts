@@ -27,16 +27,16 @@ export interface Examples {
   images: Uint8Array
   labels: Uint8Array
   /** The backbone's embeddings of a user's own images, if they have been computed already. */
-  rows?: Uint8Array
+  embeddings?: Uint8Array
   /**
    * A user's own images at the backbone's input size, if their embeddings are still to be computed.
    */
-  detailed?: Uint8Array
+  backboneImages?: Uint8Array
   /** For regression: the standardized targets. `labels` then has their bins. */
   targets?: Float32Array
   /**
-   * For tables: four bytes of a hash of each row's unquantized values. Rows that only quantize to
-   * the same features are not duplicates.
+   * For tables: a four-byte hash of each row's values before quantization. It tells true duplicates
+   * from different rows that quantize to the same features.
    */
   fingerprints?: Uint8Array
   /**
@@ -47,7 +47,7 @@ export interface Examples {
 
 /** Returns copies of the examples at these positions. */
 export function selectExamples(
-  { images, labels, rows, detailed, targets, fingerprints }: Examples,
+  { images, labels, embeddings, backboneImages, targets, fingerprints }: Examples,
   positions: number[],
 ): Examples {
   const selectFrom = (source: Uint8Array) => {
@@ -63,8 +63,8 @@ export function selectExamples(
   return {
     images: selectFrom(images),
     labels: new Uint8Array(positions.length).map((_, i) => labels[positions[i]]),
-    ...(rows && { rows: selectFrom(rows) }),
-    ...(detailed && { detailed: selectFrom(detailed) }),
+    ...(embeddings && { embeddings: selectFrom(embeddings) }),
+    ...(backboneImages && { backboneImages: selectFrom(backboneImages) }),
     ...(fingerprints && { fingerprints: selectFrom(fingerprints) }),
     ...(targets && {
       targets: new Float32Array(positions.length).map((_, i) => targets[positions[i]]),
@@ -73,12 +73,15 @@ export function selectExamples(
 }
 
 export interface PartitionSettings {
-  /** Only the records with a number below this are used. */
+  /** The number of training examples to use, counted from the start of the original order. */
   trainImages: number
-  /** How many of these, from the end, are held out for evaluation. Default: 0. */
+  /** How many of the last `trainImages` are held out for evaluation. Default: 0. */
   heldOutImages?: number
   workers: number
-  /** The number of clients in cross-device FL. If there are any, they get the shards. */
+  /**
+   * The number of simulated clients in cross-device federated learning. If there are clients, the
+   * data is partitioned among them instead of among the workers.
+   */
   clients?: number
   partition: PartitionName
   /** The user's own partition; see own-indices.ts. */
@@ -102,15 +105,15 @@ export async function buildPartition(
   if (scheme === 'owners')
     return partitionByOwner(await readOwnersByClass(dataset, heldOutStart, trainImages), {
       ...settings,
-      enough: heldOutStart,
-      records: getExampleNoun(dataset.manifest),
+      targetExampleCount: heldOutStart,
+      exampleNoun: getExampleNoun(dataset.manifest),
     })
   const classRanges = await findRecordRanges(dataset, 0, heldOutStart)
   return drawPartition({
     ...settings,
     classCounts: classRanges.map(({ count }) => count),
     scheme,
-    records: getExampleNoun(dataset.manifest),
+    exampleNoun: getExampleNoun(dataset.manifest),
   })
 }
 
@@ -126,19 +129,19 @@ async function partitionByIndices(
       'partition: got own-indices without indices; allowed: a list of them for each worker',
     )
   const { manifest } = dataset
-  const records = await dataset.trainRecords()
-  if (ownIndices.end > records.length)
+  const recordNumbers = await dataset.trainRecords()
+  if (ownIndices.end > recordNumbers.length)
     throw new LabError(
       'partition',
-      `partition: got the index ${ownIndices.end - 1}; allowed: 0 to ${records.length - 1}, the training ${getExampleNoun(manifest)} of ${manifest.title} here`,
+      `partition: got the index ${ownIndices.end - 1}; allowed: 0 to ${recordNumbers.length - 1}, the training ${getExampleNoun(manifest)} of ${manifest.title} here`,
     )
-  const labelByRecord = new Uint8Array(records.length)
-  const offsetInClassByRecord = new Uint32Array(records.length)
+  const labelByRecord = new Uint8Array(recordNumbers.length)
+  const offsetInClassByRecord = new Uint32Array(recordNumbers.length)
   let position = 0
   for (const [label, count] of manifest.trainClassCounts.entries())
     for (let start = 0; start < count; start++, position++) {
-      labelByRecord[records[position]] = label
-      offsetInClassByRecord[records[position]] = start
+      labelByRecord[recordNumbers[position]] = label
+      offsetInClassByRecord[recordNumbers[position]] = start
     }
   const counts = ownIndices.shards.map(() => manifest.trainClassCounts.map(() => 0))
   const pieces = ownIndices.shards.map((shard, rank) => {
@@ -188,20 +191,20 @@ export async function listPartitionRecords(
   dataset: Dataset,
   { pieces }: Partition,
 ): Promise<number[][]> {
-  const records = await dataset.trainRecords()
+  const recordNumbers = await dataset.trainRecords()
   return pieces.map((shardPieces) =>
-    Array.from(locatePieces(dataset, shardPieces).positions, (position) => records[position]),
+    Array.from(locatePieces(dataset, shardPieces).positions, (position) => recordNumbers[position]),
   )
 }
 
 /**
- * Reads the owner (such as the writer) of each example, class by class. Records [from, to) are held
- * out, so they get no owner.
+ * Reads the owner (such as the writer) of each example, class by class. The records [heldOutStart,
+ * heldOutEnd) are held out, so they get no owner.
  */
 async function readOwnersByClass(
   { trainOwners, trainRecords, manifest }: Dataset,
-  from: number,
-  to: number,
+  heldOutStart: number,
+  heldOutEnd: number,
 ): Promise<Uint32Array[]> {
   if (!trainOwners) {
     const ownersFile =
@@ -214,9 +217,9 @@ async function readOwnersByClass(
       `partition: got owners, but ${manifest.title} here does not say whose its images are; ${advice}`,
     )
   }
-  const [owners, records] = await Promise.all([trainOwners(), trainRecords()])
+  const [owners, recordNumbers] = await Promise.all([trainOwners(), trainRecords()])
   const usableOwners = owners.map((owner, i) =>
-    records[i] >= from && records[i] < to ? NO_OWNER : owner,
+    recordNumbers[i] >= heldOutStart && recordNumbers[i] < heldOutEnd ? NO_OWNER : owner,
   )
   let nextClassStart = 0
   return manifest.trainClassCounts.map((count) => {
@@ -225,13 +228,13 @@ async function readOwnersByClass(
   })
 }
 
-function checkTrainCount({ manifest }: Dataset, trainImages: number): void {
+function checkTrainCount({ manifest }: Dataset, requestedCount: number): void {
   const { trainClassCounts, title } = manifest
-  const available = trainClassCounts.reduce((a, b) => a + b, 0)
-  if (trainImages > available)
+  const availableCount = trainClassCounts.reduce((a, b) => a + b, 0)
+  if (requestedCount > availableCount)
     throw new LabError(
       'dataset',
-      `trainImages: got ${trainImages}; ${title} here has ${available} training ${getExampleNoun(manifest)}`,
+      `trainImages: got ${requestedCount}; ${title} here has ${availableCount} training ${getExampleNoun(manifest)}`,
     )
 }
 
@@ -241,14 +244,14 @@ async function findRecordRanges(
   from: number,
   to: number,
 ): Promise<{ start: number; count: number }[]> {
-  const records = await dataset.trainRecords()
+  const recordNumbers = await dataset.trainRecords()
   let nextClassStart = 0
   return dataset.manifest.trainClassCounts.map((count) => {
     const end = nextClassStart + count
     let start = nextClassStart
-    while (start < end && records[start] < from) start++
+    while (start < end && recordNumbers[start] < from) start++
     let rangeEnd = start
-    while (rangeEnd < end && records[rangeEnd] < to) rangeEnd++
+    while (rangeEnd < end && recordNumbers[rangeEnd] < to) rangeEnd++
     nextClassStart = end
     return { start, count: rangeEnd - start }
   })
@@ -259,15 +262,15 @@ export function locatePieces(
   { manifest }: Dataset,
   pieces: Partition['pieces'][number],
 ): { positions: Uint32Array; labels: Uint8Array } {
-  const classStart = [0]
+  const classStartPosition = [0]
   for (const count of manifest.trainClassCounts)
-    classStart.push(classStart[classStart.length - 1] + count)
+    classStartPosition.push(classStartPosition[classStartPosition.length - 1] + count)
   const positions = new Uint32Array(pieces.reduce((sum, { count }) => sum + count, 0))
   const labels = new Uint8Array(positions.length)
   let index = 0
   for (const { class: label, start, count } of pieces)
     for (let i = 0; i < count; i++, index++) {
-      positions[index] = classStart[label] + start + i
+      positions[index] = classStartPosition[label] + start + i
       labels[index] = label
     }
   return { positions, labels }
@@ -287,18 +290,19 @@ export async function loadShard(
       labels,
       images: await readScattered(dataset, positions, {
         read: trainImages,
-        gap: isScattered ? SCATTERED_GAP : 0,
+        maxGap: isScattered ? SCATTERED_GAP : 0,
         onProgress,
       }),
     }
-  // In the file that is sorted by class, an owner's images would need a request each.
+  // Read from the file that is sorted by owner. In the file that is sorted by class, an owner's
+  // images are scattered, and each would need its own request.
   const ownerSortPositions = computeOwnerSortPositions(await trainOwners())
   const positionsInOwnerFile = positions.map((position) => ownerSortPositions[position])
   return {
     labels,
     images: await readScattered(dataset, positionsInOwnerFile, {
       read: trainImagesByOwner,
-      gap: 0,
+      maxGap: 0,
       onProgress,
     }),
   }
@@ -315,15 +319,15 @@ export async function loadShardSample(
   const exampleBytes = countImageBytes(imageShape)
   let nextClassStart = 0
   return Promise.all(
-    trainClassCounts.map(async (available, label) => {
-      const classStart = nextClassStart
-      nextClassStart += available
+    trainClassCounts.map(async (availableCount, label) => {
+      const classStartPosition = nextClassStart
+      nextClassStart += availableCount
       const images: Uint8Array[] = []
       for (const piece of pieces[rank]) {
         const countInClass = piece.class === label ? piece.count : 0
         const count = Math.min(getMaxCount(label) - images.length, countInClass)
         if (count === 0) continue
-        const bytes = await dataset.trainImages(classStart + piece.start, count)
+        const bytes = await dataset.trainImages(classStartPosition + piece.start, count)
         for (let i = 0; i < count; i++)
           images.push(bytes.subarray(i * exampleBytes, (i + 1) * exampleBytes))
       }
@@ -332,29 +336,29 @@ export async function loadShardSample(
   )
 }
 
-/** The evaluation set that was last loaded from each data set. `name` identifies its range. */
-const evaluationSets = new WeakMap<Dataset, { name: string; images: Promise<Examples> }>()
+/** The evaluation set that was last loaded from each data set, with a key for its range. */
+const evaluationSets = new WeakMap<Dataset, { rangeKey: string; examples: Promise<Examples> }>()
 
 /**
  * Returns the images that a run is evaluated on: the first `testImages` test images, or the
  * training images that are held out for it. All workers of a simulation share them, so they must
  * not be changed.
- * @throws LabError `dataset` if there are fewer
+ * @throws LabError `dataset` if the data set has too few images
  */
 export function loadEvaluationSet(
   dataset: Dataset,
   settings: EvaluationSettings,
 ): Promise<Examples> {
   const { testImages, trainImages, heldOutImages } = settings
-  const name =
+  const rangeKey =
     heldOutImages > 0 ? `${trainImages - heldOutImages} to ${trainImages}` : `test ${testImages}`
   const cached = evaluationSets.get(dataset)
-  if (cached?.name === name) return cached.images
-  const images =
+  if (cached?.rangeKey === rangeKey) return cached.examples
+  const examples =
     heldOutImages > 0 ? readHeldOut(dataset, settings) : readTestSet(dataset, testImages)
-  evaluationSets.set(dataset, { name, images })
-  images.catch(() => evaluationSets.delete(dataset))
-  return images
+  evaluationSets.set(dataset, { rangeKey, examples })
+  examples.catch(() => evaluationSets.delete(dataset))
+  return examples
 }
 
 interface EvaluationSettings {
@@ -375,8 +379,8 @@ async function readTestSet(dataset: Dataset, count: number): Promise<Examples> {
 }
 
 /**
- * Reads the held-out images in their original order, like test images. Sorted by class, each worker
- * would test the averaged model on a few classes only.
+ * Reads the held-out images in their original order, like test images. Each worker evaluates a
+ * slice of them. If they were sorted by class, a slice would have only a few classes.
  */
 async function readHeldOut(
   dataset: Dataset,
@@ -385,14 +389,14 @@ async function readHeldOut(
   checkTrainCount(dataset, trainImages)
   const heldOutStart = trainImages - heldOutImages
   const classRanges = await findRecordRanges(dataset, heldOutStart, trainImages)
-  const records = await dataset.trainRecords()
+  const recordNumbers = await dataset.trainRecords()
   const exampleBytes = countImageBytes(dataset.manifest.imageShape)
   const images = new Uint8Array(heldOutImages * exampleBytes)
   const labels = new Uint8Array(heldOutImages)
   for (const [label, { start, count }] of classRanges.entries()) {
     const bytes = await dataset.trainImages(start, count)
     for (let i = 0; i < count; i++) {
-      const index = records[start + i] - heldOutStart
+      const index = recordNumbers[start + i] - heldOutStart
       images.set(bytes.subarray(i * exampleBytes, (i + 1) * exampleBytes), index * exampleBytes)
       labels[index] = label
     }
@@ -401,8 +405,8 @@ async function readHeldOut(
 }
 
 /** Counts the examples of each class. */
-export function countExamplesByClass(labels: Uint8Array, classes: number): number[] {
-  const counts = new Array<number>(classes).fill(0)
+export function countExamplesByClass(labels: Uint8Array, classCount: number): number[] {
+  const counts = new Array<number>(classCount).fill(0)
   for (const label of labels) counts[label]++
   return counts
 }

@@ -22,8 +22,8 @@ const MAX_BLUR_RADIUS = 3
 const TINT_STRENGTH = 70
 
 /**
- * Returns the images as this worker sees them. From the first worker to the last, the difference
- * goes evenly from one extreme to the other.
+ * Returns the images as this worker sees them. The strength of the shift goes evenly from one
+ * extreme at the first worker to the other extreme at the last.
  */
 export function applyFeatureShift(
   images: Uint8Array,
@@ -44,7 +44,7 @@ export function applyFeatureShift(
     case 'blur':
       return blurImages(images, shape, Math.round(MAX_BLUR_RADIUS * rankFraction))
     case 'color': {
-      const channels = shape[2]
+      const [, , channels] = shape
       // Tints are spaced evenly on the color wheel, so that with three workers, one is redder, one
       // greener and one bluer.
       const tint = Array.from(
@@ -82,8 +82,8 @@ function resampleImages(
   [height, width, channels]: ImageShape,
   toSource: (y: number, x: number) => [number, number],
 ): Uint8Array {
-  const clampIndex = (value: number, imageBytes: number) =>
-    Math.max(0, Math.min(imageBytes - 1, Math.round(value)))
+  const clampIndex = (value: number, size: number) =>
+    Math.max(0, Math.min(size - 1, Math.round(value)))
   const sourceOffsets: number[] = []
   for (let y = 0; y < height; y++)
     for (let x = 0; x < width; x++) {
@@ -113,14 +113,14 @@ function blurImages(
  */
 function blurLines(images: Uint8Array, stride: number, length: number, radius: number): Uint8Array {
   const result = new Uint8Array(images.length)
-  for (let block = 0; block < images.length; block += stride * length)
-    for (let line = block; line < block + stride; line++) {
+  for (let blockStart = 0; blockStart < images.length; blockStart += stride * length)
+    for (let lineStart = blockStart; lineStart < blockStart + stride; lineStart++) {
       const readPixel = (position: number) =>
-        images[line + stride * Math.max(0, Math.min(length - 1, position))]
+        images[lineStart + stride * Math.max(0, Math.min(length - 1, position))]
       let sum = 0
       for (let position = -radius; position <= radius; position++) sum += readPixel(position)
       for (let position = 0; position < length; position++) {
-        result[line + stride * position] = Math.round(sum / (2 * radius + 1))
+        result[lineStart + stride * position] = Math.round(sum / (2 * radius + 1))
         sum += readPixel(position + radius + 1) - readPixel(position - radius)
       }
     }

@@ -39,10 +39,11 @@ export function buildNormalizationTable({
 }: Pick<ImageFormat, 'kind' | 'mean' | 'std'>): Float32Array {
   if (kind === 'rows')
     return Float32Array.from({ length: 256 }, (_, byte) => dequantizeFeature(byte))
-  return Float32Array.from(
-    { length: mean.length * 256 },
-    (_, i) => ((i & 255) / 255 - mean[i >> 8]) / std[i >> 8],
-  )
+  return Float32Array.from({ length: mean.length * 256 }, (_, i) => {
+    const channel = Math.floor(i / 256)
+    const byte = i % 256
+    return (byte / 255 - mean[channel]) / std[channel]
+  })
 }
 
 /** Returns the images cropped, mirrored and normalized, [count, height, width, channels]. */
@@ -96,8 +97,8 @@ export interface Batch {
 }
 
 /**
- * Both give the same gradient, apart from rounding. `folded` is faster: it folds BatchNorm into the
- * convolution before it.
+ * How a gradient is computed with frozen BatchNorm statistics. Both modes give the same gradient,
+ * apart from rounding. `folded` is faster: it folds BatchNorm into the convolution before it.
  */
 export type FrozenMode = 'frozen' | 'folded'
 

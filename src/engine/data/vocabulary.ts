@@ -19,7 +19,9 @@ const wordPieces = (
   ' ex|ll| on| by| de|ch| The|ra|ess|ich|ul| C|est| which| have|ate| an| ma| com| st|end| y|ect| ne|ow|ge| sh|ies|ort|ab|ers|ore|nt|op|ould|ere|ity|pp| this'
 ).split('|')
 
+/** Returns whether a byte is the line break or a printable ASCII character. */
 const isPlainByte = (byte: number) => byte === 10 || (byte >= 32 && byte < 127)
+// The remaining tokens are, in order: 16 high nibbles, 16 low nibbles, and the word pieces.
 const specialTokens = Array.from({ length: 256 }, (_, token) => token).filter(
   (token) => !isPlainByte(token),
 )
@@ -52,11 +54,16 @@ for (let token = 0; token < 256; token++) {
 const MAX_TOKEN_BYTES = Math.max(...wordPieces.map(({ length }) => length))
 
 /** Tokenizes a text greedily, always with the longest token that matches. */
-export const tokenize = (text: string): Uint8Array => createTokenizer()(text, true)
+export function tokenize(text: string): Uint8Array {
+  const tokenizeChunk = createTokenizer()
+  const isLast = true
+  return tokenizeChunk(text, isLast)
+}
 
 /**
  * Returns a streaming tokenizer: a function that takes the next chunk of a text, and returns the
- * tokens that are certain by now. Together they are the tokens of the whole text.
+ * tokens that later chunks cannot change. The results of all calls together are the tokens of the
+ * whole text.
  */
 export function createTokenizer(): (chunk: string, isLast?: boolean) => Uint8Array {
   let pendingBytes = new Uint8Array()

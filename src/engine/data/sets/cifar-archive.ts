@@ -27,8 +27,8 @@ export async function readCifarArchive(
   { skipChecksum, onProgress }: ReadOptions = {},
 ): Promise<OfficialFiles> {
   const kind = await findArchiveKind(file)
-  // Some browsers decompress what they download, and Kaggle offers ZIP files. No checksum is
-  // published for either, so only their records are checked.
+  // Kaggle offers ZIP files, and some browsers unpack a downloaded .tar.gz into a .tar. Neither
+  // form has a published checksum, so only the records inside are checked, later.
   if (kind === 'ZIP') return readCifarZip(format, file)
   if (kind === 'tar') {
     if (file.size > MAX_UNPACKED_BYTES)

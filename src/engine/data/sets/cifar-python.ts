@@ -38,23 +38,23 @@ export function convertPickleToBinary(
   if (!matrix?.bytes || matrix.shape.length !== 2)
     return fail('"data" is not a NumPy array with two axes, or is damaged')
   const { shape, type, bytes: pixels, isFortran } = matrix
-  const [rows, columns] = shape
-  if (type !== 'u1' || columns !== imageBytes || pixels.length !== rows * imageBytes)
+  const [rowCount, columnCount] = shape
+  if (type !== 'u1' || columnCount !== imageBytes || pixels.length !== rowCount * imageBytes)
     fail(
-      `"data" has ${rows} x ${columns} values of type ${type} in ${pixels.length} bytes; expected rows of ${imageBytes} values of type u1 (uint8)`,
+      `"data" has ${rowCount} x ${columnCount} values of type ${type} in ${pixels.length} bytes; expected rows of ${imageBytes} values of type u1 (uint8)`,
     )
-  if (expectedRecords !== null && rows !== expectedRecords)
+  if (expectedRecords !== null && rowCount !== expectedRecords)
     fail(
-      `${rows} images, expected ${expectedRecords}. Get the file again, or pass --part if a part of ${format.title} is meant`,
+      `${rowCount} images, expected ${expectedRecords}. Get the file again, or pass --part if a part of ${format.title} is meant`,
     )
 
   const recordBytes = format.labelBytes + imageBytes
-  const bytes = new Uint8Array(rows * recordBytes)
+  const bytes = new Uint8Array(rowCount * recordBytes)
   for (const [index, key] of labelKeys[format.name].entries()) {
     const labels = getField(key)
     const limit = format.labelLimits[index]
-    if (!Array.isArray(labels) || labels.length !== rows)
-      return fail(`"${key}" is not a list of ${rows} labels, one for each image`)
+    if (!Array.isArray(labels) || labels.length !== rowCount)
+      return fail(`"${key}" is not a list of ${rowCount} labels, one for each image`)
     for (const [row, label] of labels.entries()) {
       if (typeof label !== 'number' || !(label >= 0 && label < limit))
         return fail(
@@ -63,11 +63,11 @@ export function convertPickleToBinary(
       bytes[row * recordBytes + index] = label
     }
   }
-  for (let row = 0; row < rows; row++) {
+  for (let row = 0; row < rowCount; row++) {
     const start = row * recordBytes + format.labelBytes
     if (isFortran)
       for (let column = 0; column < imageBytes; column++)
-        bytes[start + column] = pixels[column * rows + row]
+        bytes[start + column] = pixels[column * rowCount + row]
     else bytes.set(pixels.subarray(row * imageBytes, (row + 1) * imageBytes), start)
   }
   return { name: file.name, bytes }

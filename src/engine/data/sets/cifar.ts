@@ -20,19 +20,19 @@ export const cifarFileFormat: FileFormat<CifarFormat> = {
   sets: cifarFormats,
   recognize: async ([{ name, size }]) =>
     recognizeCifarFile(name) ?? recognizeCifarArchive(name, size),
-  read: (format, files, options) =>
+  read: (dataset, files, options) =>
     recognizeCifarFile(files[0].name)
-      ? readSeparateFiles(cifarFileFormat, format, files)
-      : readCifarArchive(format, files[0], options),
-  readRecords: (format, { train, test }, partial) => ({
+      ? readSeparateFiles(cifarFileFormat, dataset, files)
+      : readCifarArchive(dataset, files[0], options),
+  readRecords: (dataset, { train, test }, partial) => ({
     train: train.map((file) =>
-      readCifarRecords(format, file, partial ? null : format.recordsPerTrainFile),
+      readCifarRecords(dataset, file, partial ? null : dataset.recordsPerTrainFile),
     ),
-    test: test.map((file) => readCifarRecords(format, file, partial ? null : format.testRecords)),
+    test: test.map((file) => readCifarRecords(dataset, file, partial ? null : dataset.testRecords)),
   }),
   findOfficialName(file) {
-    const format = recognizeCifarFile(file)
-    return format ? toOfficialCifarName(format, file) : null
+    const dataset = recognizeCifarFile(file)
+    return dataset ? toOfficialCifarName(dataset, file) : null
   },
   mayLackTrainFiles: true,
   async isOtherDataset({ name }, [file]) {
@@ -46,23 +46,23 @@ export const cifarFileFormat: FileFormat<CifarFormat> = {
     `${archive.fileName}, a folder ${folders[0]} or ${folders[0]}-part, or ${trainFiles[0]} in it; or the Python version, ${python.archive.fileName} or a folder ${python.folder}`,
 }
 
-export const countRecordBytes = (format: CifarFormat) =>
-  format.labelBytes + countImageBytes(format.imageShape)
+export const countRecordBytes = (dataset: CifarFormat) =>
+  dataset.labelBytes + countImageBytes(dataset.imageShape)
 
 /** Reads one file. @throws LabError `dataset` as `checkRecords` does */
 function readCifarRecords(
-  format: CifarFormat,
+  dataset: CifarFormat,
   officialFile: NamedBytes,
   expectedRecords: number | null,
 ): ImageRecords {
   const isPickle = recognizeCifarFile(officialFile.name) && !officialFile.name.endsWith('.bin')
   const file = isPickle
-    ? convertPickleToBinary(format, officialFile, expectedRecords)
+    ? convertPickleToBinary(dataset, officialFile, expectedRecords)
     : officialFile
   return {
-    count: checkRecords(format, file, expectedRecords),
-    getLabel: (record) => readCifarLabel(format, file, record),
-    copyImage: (record, target, offset) => convertImage(format, file, record, target, offset),
+    count: checkRecords(dataset, file, expectedRecords),
+    getLabel: (record) => readCifarLabel(dataset, file, record),
+    copyImage: (record, target, offset) => convertImage(dataset, file, record, target, offset),
   }
 }
 
@@ -72,74 +72,74 @@ function readCifarRecords(
  * @throws LabError `dataset` that names the file and the byte offset of the first mistake
  */
 export function checkRecords(
-  format: CifarFormat,
+  dataset: CifarFormat,
   file: NamedBytes,
   expectedRecords: number | null,
 ): number {
-  const recordBytes = countRecordBytes(format)
+  const recordBytes = countRecordBytes(dataset)
   const { length } = file.bytes
   const recordCount = Math.floor(length / recordBytes)
   if (expectedRecords !== null && length !== expectedRecords * recordBytes)
-    throw new LabError('dataset', describeWrongLength(format, file, expectedRecords))
+    throw new LabError('dataset', describeWrongLength(dataset, file, expectedRecords))
   if (recordCount * recordBytes !== length)
     throw new LabError(
       'dataset',
-      `${file.name}: ${format.title} records are ${recordBytes} bytes each, but the file (${length} bytes) ends inside record ${recordCount}, which begins at byte ${recordCount * recordBytes}. The file is cut short, or it is not ${format.title}.`,
+      `${file.name}: ${dataset.title} records are ${recordBytes} bytes each, but the file (${length} bytes) ends inside record ${recordCount}, which begins at byte ${recordCount * recordBytes}. The file is cut short, or it is not ${dataset.title}.`,
     )
   if (recordCount === 0)
     throw new LabError(
       'dataset',
       `${file.name}: the file is empty (expected records of ${recordBytes} bytes from byte 0).`,
     )
-  checkLabels(format, file, recordCount)
+  checkLabels(dataset, file, recordCount)
   return recordCount
 }
 
 function describeWrongLength(
-  format: CifarFormat,
+  dataset: CifarFormat,
   file: NamedBytes,
   expectedRecords: number,
 ): string {
-  const recordBytes = countRecordBytes(format)
+  const recordBytes = countRecordBytes(dataset)
   const expectedBytes = expectedRecords * recordBytes
   const mismatch = `${file.name}: expected ${expectedRecords} records of ${recordBytes} bytes (${expectedBytes} bytes), got ${file.bytes.length} bytes`
   return file.bytes.length < expectedBytes
-    ? `${mismatch}: cut short at byte ${file.bytes.length}. Get the file again, or pass --part if a part of ${format.title} is meant.`
-    : `${mismatch}: more follows at byte ${expectedBytes}. This is not an official ${format.title} file.`
+    ? `${mismatch}: cut short at byte ${file.bytes.length}. Get the file again, or pass --part if a part of ${dataset.title} is meant.`
+    : `${mismatch}: more follows at byte ${expectedBytes}. This is not an official ${dataset.title} file.`
 }
 
-function checkLabels(format: CifarFormat, file: NamedBytes, recordCount: number): void {
-  const recordBytes = countRecordBytes(format)
+function checkLabels(dataset: CifarFormat, file: NamedBytes, recordCount: number): void {
+  const recordBytes = countRecordBytes(dataset)
   for (let record = 0; record < recordCount; record++)
-    for (const [index, limit] of format.labelLimits.entries()) {
+    for (const [index, limit] of dataset.labelLimits.entries()) {
       const offset = record * recordBytes + index
       const label = file.bytes[offset]
       if (label >= limit)
         throw new LabError(
           'dataset',
-          `${file.name}: label ${label} at byte ${offset} (record ${record}) is out of range; ${format.title} has 0 to ${limit - 1} there. The file is damaged or not ${format.title}.`,
+          `${file.name}: label ${label} at byte ${offset} (record ${record}) is out of range; ${dataset.title} has 0 to ${limit - 1} there. The file is damaged or not ${dataset.title}.`,
         )
     }
 }
 
-export const readCifarLabel = (format: CifarFormat, file: NamedBytes, record: number) =>
-  file.bytes[record * countRecordBytes(format) + format.labelOffset]
+export const readCifarLabel = (dataset: CifarFormat, file: NamedBytes, record: number) =>
+  file.bytes[record * countRecordBytes(dataset) + dataset.labelOffset]
 
 /**
  * Writes the image of one record (three planes of 32 x 32) into `target` from `targetOffset` on, in
  * the order height, width, channel.
  */
 export function convertImage(
-  format: CifarFormat,
+  dataset: CifarFormat,
   file: NamedBytes,
   record: number,
   target: Uint8Array,
   targetOffset: number,
 ): void {
-  const [height, width] = format.imageShape
+  const [height, width] = dataset.imageShape
   const planeBytes = height * width
   const { bytes } = file
-  let redOffset = record * countRecordBytes(format) + format.labelBytes
+  let redOffset = record * countRecordBytes(dataset) + dataset.labelBytes
   for (
     let offset = targetOffset, end = targetOffset + 3 * planeBytes;
     offset < end;

@@ -11,10 +11,7 @@ import { type FileFormat, getBaseName, readSeparateFiles } from './file-format.t
 import { describeIdxFiles, findOfficialIdxName, type IdxFormat, readIdxRecords } from './idx.ts'
 import { isMatFile, readMatRecords, unpackMat } from './mat.ts'
 
-/**
- * The data sets that EMNIST consists of. The first is taken from its ZIP file if nobody has chosen
- * another.
- */
+/** The data sets that EMNIST consists of. The first is the default. */
 export const emnistNames = [
   'emnist-balanced',
   'emnist-letters',
@@ -27,16 +24,16 @@ export const emnistNames = [
 type EmnistName = (typeof emnistNames)[number]
 
 /**
- * The size and SHA-256 are those that TensorFlow Datasets lists for it (url_checksums/emnist.txt),
- * where it had another address. https://github.com/tensorflow/datasets/pull/5401 says that it is
- * the same file.
+ * The ZIP file with all of EMNIST. Its size and SHA-256 come from TensorFlow Datasets
+ * (url_checksums/emnist.txt), which lists the file under another URL. According to
+ * https://github.com/tensorflow/datasets/pull/5401, both URLs serve the same file.
  */
 const emnistArchive = {
   fileName: 'gzip.zip',
   url: 'https://biometrics.nist.gov/cs_links/EMNIST/gzip.zip',
   sha256: 'fb9bb67e33772a9cc0b895e4ecf36d2cf35be8b709693c3564cea2a019fcda8e',
   bytes: 561_753_746,
-  hasOthers: true,
+  hasOtherDatasets: true,
 }
 
 /** The classes are in the order of EMNIST's labels, as its mapping files have them. */
@@ -57,40 +54,46 @@ export const emnistFormats: Record<EmnistName, IdxFormat> = {
     'balanced',
     'Balanced',
     mergedClasses,
-    [112_800, 18_800],
-    [0.1751, 0.3332],
+    { train: 112_800, test: 18_800 },
+    { mean: 0.1751, std: 0.3332 },
   ),
   'emnist-letters': {
-    ...describeEmnistSet('letters', 'Letters', [...capitals], [124_800, 20_800], [0.1722, 0.3309]),
+    ...describeEmnistSet(
+      'letters',
+      'Letters',
+      [...capitals],
+      { train: 124_800, test: 20_800 },
+      { mean: 0.1722, std: 0.3309 },
+    ),
     firstLabel: 1,
   },
   'emnist-digits': describeEmnistSet(
     'digits',
     'Digits',
     [...digits],
-    [240_000, 40_000],
-    [0.1733, 0.3316],
+    { train: 240_000, test: 40_000 },
+    { mean: 0.1733, std: 0.3316 },
   ),
   'emnist-mnist': describeEmnistSet(
     'mnist',
     'MNIST',
     [...digits],
-    [60_000, 10_000],
-    [0.1733, 0.3317],
+    { train: 60_000, test: 10_000 },
+    { mean: 0.1733, std: 0.3317 },
   ),
   'emnist-byclass': describeEmnistSet(
     'byclass',
     'ByClass',
     [...digits, ...capitals, ...capitals.toLowerCase()],
-    [697_932, 116_323],
-    [0.1736, 0.3316],
+    { train: 697_932, test: 116_323 },
+    { mean: 0.1736, std: 0.3316 },
   ),
   'emnist-bymerge': describeEmnistSet(
     'bymerge',
     'ByMerge',
     mergedClasses,
-    [697_932, 116_323],
-    [0.1736, 0.3316],
+    { train: 697_932, test: 116_323 },
+    { mean: 0.1736, std: 0.3316 },
   ),
 }
 
@@ -98,8 +101,8 @@ function describeEmnistSet(
   setName: string,
   title: string,
   classNames: string[],
-  [train, test]: [train: number, test: number],
-  [mean, std]: [mean: number, std: number],
+  imageCounts: { train: number; test: number },
+  { mean, std }: { mean: number; std: number },
 ): IdxFormat {
   return {
     name: `emnist-${setName}` as EmnistName,
@@ -119,7 +122,7 @@ function describeEmnistSet(
       `emnist-${setName}-test-images-idx3-ubyte`,
       `emnist-${setName}-test-labels-idx1-ubyte`,
     ],
-    imageCounts: { train, test },
+    imageCounts,
     isTransposed: true,
     ownersFile: `emnist-${setName}.mat`,
     folders: ['emnist', 'gzip', 'EMNIST/raw'],
@@ -138,26 +141,26 @@ export const emnistFileFormat: FileFormat<IdxFormat> = {
         )
       : recognizeEmnistArchive(name, size, preferredName)
   },
-  read: (format, files) =>
+  read: (dataset, files) =>
     emnistFileFormat.findOfficialName(files[0].name)
-      ? readSeparateFiles(emnistFileFormat, format, files)
-      : unpackEmnist(format, files[0].name, files[0]),
-  readRecords(format, { train, test }, partial) {
+      ? readSeparateFiles(emnistFileFormat, dataset, files)
+      : unpackEmnist(dataset, files[0].name, files[0]),
+  readRecords(dataset, { train, test }, partial) {
     // A single file is the MATLAB file, which has images and labels of both splits.
     const readRecords = train.length === 1 ? readMatRecordsFromFiles : readIdxRecords
     return {
-      train: [readRecords(format, 'train', train, partial)],
-      test: [readRecords(format, 'test', test, partial)],
+      train: [readRecords(dataset, 'train', train, partial)],
+      test: [readRecords(dataset, 'test', test, partial)],
     }
   },
   findOfficialName: (file) => findOfficialIdxName(emnistFormats, file),
   mayLackTrainFiles: false,
   isOtherDataset: async () => false,
-  describeExpectedFiles: (format) => `${describeIdxFiles(format)}, or ${emnistArchive.fileName}`,
+  describeExpectedFiles: (dataset) => `${describeIdxFiles(dataset)}, or ${emnistArchive.fileName}`,
 }
 
-const readMatRecordsFromFiles: typeof readIdxRecords = (format, split, [file], partial) =>
-  readMatRecords(format, split, file, partial)
+const readMatRecordsFromFiles: typeof readIdxRecords = (dataset, split, [file], partial) =>
+  readMatRecords(dataset, split, file, partial)
 
 /**
  * Recognizes a file with whole data sets of EMNIST: a MATLAB file by its name, and the ZIP file by
@@ -186,22 +189,22 @@ function recognizeEmnistArchive(
  * @throws LabError `dataset` that names the archive, and the file that is missing
  */
 export async function unpackEmnist(
-  format: IdxFormat,
+  dataset: IdxFormat,
   archiveName: string,
   archive: Blob,
 ): Promise<OfficialFiles> {
   const readBytes = async (file: Blob) => new Uint8Array(await file.arrayBuffer())
-  if (isMatFile(await readBytes(archive.slice(0, 10))))
-    return readMatFile(archiveName, await readBytes(archive))
-  const neededFiles = [...format.trainFiles, ...format.testFiles, format.ownersFile]
+  const signature = await readBytes(archive.slice(0, 10))
+  if (isMatFile(signature)) return readMatFile(archiveName, await readBytes(archive))
+  const neededFiles = [...dataset.trainFiles, ...dataset.testFiles, dataset.ownersFile]
 
   const bytesByName = new Map<string, Uint8Array>()
   for await (const { path, read } of unpackZip(archiveName, archive)) {
     const name = emnistFileFormat.findOfficialName(path) ?? getBaseName(path)
     if (neededFiles.includes(name)) bytesByName.set(name, await read())
   }
-  const matBytes = bytesByName.get(format.ownersFile ?? '')
-  if (matBytes) return readMatFile(`${archiveName}/${format.ownersFile}`, matBytes)
+  const matBytes = bytesByName.get(dataset.ownersFile ?? '')
+  if (matBytes) return readMatFile(`${archiveName}/${dataset.ownersFile}`, matBytes)
   const unpackFiles = (names: string[]) =>
     Promise.all(
       names.map((name) => {
@@ -214,7 +217,10 @@ export async function unpackEmnist(
         return gunzipIfCompressed({ name: `${archiveName}/${name}`, bytes })
       }),
     )
-  return { train: await unpackFiles(format.trainFiles), test: await unpackFiles(format.testFiles) }
+  return {
+    train: await unpackFiles(dataset.trainFiles),
+    test: await unpackFiles(dataset.testFiles),
+  }
 }
 
 async function readMatFile(name: string, bytes: Uint8Array): Promise<OfficialFiles> {

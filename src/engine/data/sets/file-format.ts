@@ -1,34 +1,38 @@
 /*
- * The interface behind which the file formats of published data sets (CIFAR, IDX, EMNIST) differ.
+ * The common interface of the file formats in which data sets are published (CIFAR, IDX, EMNIST).
  */
 
 import type { ImageRecords, NamedBytes, OfficialFiles, PublishedDataset } from '../dataset.ts'
 import { gunzipIfCompressed } from '../decompress.ts'
 
 /**
- * Recognizes and reads the official files of a family of data sets. The files are `File`s in a page
- * and in Node, and their names appear in messages to the user.
+ * Recognizes and reads the official files of a family of data sets. It takes `File` objects, both
+ * in a browser and in Node. The names of the files appear in messages to the user.
  */
-export interface FileFormat<Format extends PublishedDataset = PublishedDataset> {
+export interface FileFormat<Description extends PublishedDataset = PublishedDataset> {
   /** The data sets with this file format, by name. */
-  sets: Record<string, Format>
+  sets: Record<string, Description>
   /**
    * Returns the data set to which these files belong, or undefined if they have another format.
    * @param preferredName the data set that the user has chosen, for archives that have several
    */
-  recognize(files: readonly File[], preferredName?: string): Promise<Format | undefined>
+  recognize(files: readonly File[], preferredName?: string): Promise<Description | undefined>
   /**
    * Reads an archive, or all official files.
    * @throws LabError `dataset` that names what is missing or damaged
    */
-  read(format: Format, files: readonly File[], options?: ReadOptions): Promise<OfficialFiles>
+  read(dataset: Description, files: readonly File[], options?: ReadOptions): Promise<OfficialFiles>
   /**
-   * Validates the files, and returns their records. These must not be sorted by class, because a
+   * Validates the files, and returns their records. The records must not be sorted by class, as a
    * run on a subset takes the first ones.
    * @param partial accepts any number of images above zero
    * @throws LabError `dataset` that names the file and its first mistake
    */
-  readRecords(format: Format, files: OfficialFiles, partial: boolean): Record<Split, ImageRecords[]>
+  readRecords(
+    dataset: Description,
+    files: OfficialFiles,
+    partial: boolean,
+  ): Record<Split, ImageRecords[]>
   /**
    * Returns the official name of a file, also if a browser or an unpacker has changed it. Null for
    * files with other names, such as archives.
@@ -37,9 +41,9 @@ export interface FileFormat<Format extends PublishedDataset = PublishedDataset> 
   /** Whether a subset of a data set may lack some of the training files. */
   mayLackTrainFiles: boolean
   /** Returns whether files that were found in a default folder belong to another data set. */
-  isOtherDataset(format: Format, files: readonly File[]): Promise<boolean>
+  isOtherDataset(dataset: Description, files: readonly File[]): Promise<boolean>
   /** Describes, for an error message, which files `lab datasets --from` accepts. */
-  describeExpectedFiles(format: Format): string
+  describeExpectedFiles(dataset: Description): string
 }
 
 export type Split = 'train' | 'test'

@@ -1,7 +1,7 @@
 /*
- * MNIST and Fashion-MNIST, and how to read IDX files, as http://yann.lecun.com/exdb/mnist/
- * describes them: two zero bytes, the type of the numbers (8: unsigned bytes), how many dimensions
- * there are, the length of each as four bytes, most significant first, and then the numbers.
+ * Describes MNIST and Fashion-MNIST, and reads IDX files (http://yann.lecun.com/exdb/mnist/). An
+ * IDX file has two zero bytes, the type of its numbers (8 for unsigned bytes), the number of
+ * dimensions, the length of each dimension as a big-endian uint32, and then the numbers.
  */
 
 import { LabError } from '../../base/errors.ts'
@@ -159,34 +159,35 @@ export const idxFileFormat: FileFormat<IdxFormat> = {
       { ...mnistFormats.mnist, trainFiles: [TRAIN_LABELS_FILE], testFiles: [] },
       files,
     )
-    // Without the labels, all that can be said is which files are missing.
+    // Only the labels tell the two data sets apart. Without them, MNIST is assumed, so that the
+    // caller can report which files are missing.
     if (train.length === 0) return mnistFormats.mnist
-    const format = recognizeByLabels(train[0].bytes)
-    if (format) return format
+    const dataset = recognizeByLabels(train[0].bytes)
+    if (dataset) return dataset
     const titles = Object.values(mnistFormats).map(({ title }) => title)
     throw new LabError(
       'dataset',
       `${train[0].name}: these are not the labels of ${titles.join(' or ')}. Get the official file again.`,
     )
   },
-  read: (format, files) => readSeparateFiles(idxFileFormat, format, files),
-  readRecords: (format, { train, test }, partial) => ({
-    train: [readIdxRecords(format, 'train', train, partial)],
-    test: [readIdxRecords(format, 'test', test, partial)],
+  read: (dataset, files) => readSeparateFiles(idxFileFormat, dataset, files),
+  readRecords: (dataset, { train, test }, partial) => ({
+    train: [readIdxRecords(dataset, 'train', train, partial)],
+    test: [readIdxRecords(dataset, 'test', test, partial)],
   }),
   findOfficialName: (file) => findOfficialIdxName(mnistFormats, file),
   mayLackTrainFiles: false,
-  async isOtherDataset(format, files) {
+  async isOtherDataset(dataset, files) {
     const { train } = await readSeparateFiles(
       idxFileFormat,
-      { ...format, trainFiles: [TRAIN_LABELS_FILE], testFiles: [] },
+      { ...dataset, trainFiles: [TRAIN_LABELS_FILE], testFiles: [] },
       files,
     )
     if (train.length === 0) return false
-    const recognizedFormat = recognizeByLabels(train[0].bytes)
-    return recognizedFormat !== undefined && recognizedFormat.name !== format.name
+    const recognizedDataset = recognizeByLabels(train[0].bytes)
+    return recognizedDataset !== undefined && recognizedDataset.name !== dataset.name
   },
-  describeExpectedFiles: (format) => describeIdxFiles(format),
+  describeExpectedFiles: (dataset) => describeIdxFiles(dataset),
 }
 
 /** The file of training labels, by which MNIST and Fashion-MNIST are told apart. */
@@ -200,11 +201,11 @@ export const describeIdxFiles = ({ trainFiles, testFiles, folders }: IdxFormat) 
  * changed it. Null for files with other names.
  */
 export function findOfficialIdxName(
-  formats: Record<string, IdxFormat>,
+  datasets: Record<string, IdxFormat>,
   file: string,
 ): string | null {
   const name = normalizeFileName(getBaseName(file))
-  const isOfficial = Object.values(formats).some(({ trainFiles, testFiles }) =>
+  const isOfficial = Object.values(datasets).some(({ trainFiles, testFiles }) =>
     [...trainFiles, ...testFiles].includes(name),
   )
   return isOfficial ? name : null
@@ -224,50 +225,58 @@ const normalizeFileName = (fileName: string) =>
 type IdxContent = 'images' | 'labels'
 
 const dimensionCounts = { images: 3, labels: 1 }
+/** The header is the magic number and the length of each dimension, four bytes each. */
+const countHeaderBytes = (content: IdxContent) => 4 + 4 * dimensionCounts[content]
 const splitNames = { train: 'training', test: 'test' }
 /**
- * The mean pixel of training and test images differs by less than this, and that of two data sets
- * by much more.
+ * The tolerance for comparing a file's mean pixel, from 0 to 1, with the known mean of its data
+ * set. The splits of one data set differ by less than this, and different data sets by much more.
  */
 const MEAN_TOLERANCE = 0.02
 
 /**
  * Reads a file of images and the file of their labels.
  * @param partial accepts any number of images above zero
- * @throws LabError `dataset` that names the file, and says whose it seems to be if it is not the
- * right one
+ * @throws LabError `dataset` that names the file and, for a file of another data set, which
+ * data set that seems to be
  */
 export function readIdxRecords(
-  format: IdxFormat,
+  dataset: IdxFormat,
   split: Split,
-  [images, labels]: NamedBytes[],
+  [imagesFile, labelsFile]: NamedBytes[],
   partial: boolean,
 ): ImageRecords {
-  const { title, imageShape } = format
+  const { title, imageShape } = dataset
   const [height, width] = imageShape
-  const [sizes, pixels] = readIdx(images, 'images')
-  const [count] = sizes
-  if (sizes[1] !== height || sizes[2] !== width)
+  const [sizes, pixels] = readIdx(imagesFile, 'images')
+  const [count, fileHeight, fileWidth] = sizes
+  if (fileHeight !== height || fileWidth !== width)
     throw new LabError(
       'dataset',
-      `${images.name}: has images of ${sizes[1]} x ${sizes[2]} pixels; those of ${title} have ${height} x ${width}.`,
+      `${imagesFile.name}: has images of ${fileHeight} x ${fileWidth} pixels; those of ${title} have ${height} x ${width}.`,
     )
-  const [[labelCount], labelBytes] = readIdx(labels, 'labels')
+  const [[labelCount], labelBytes] = readIdx(labelsFile, 'labels')
   if (count !== labelCount)
     throw new LabError(
       'dataset',
-      `${images.name} has ${count} images, but ${labels.name} has ${labelCount} labels. One of them is from another data set, or training and test files are mixed up.`,
+      `${imagesFile.name} has ${count} images, but ${labelsFile.name} has ${labelCount} labels. One of them is from another data set, or training and test files are mixed up.`,
     )
   const imageBytes = countImageBytes(imageShape)
   const getPixels = (image: number) => pixels.subarray(image * imageBytes, (image + 1) * imageBytes)
-  const raw = {
+  const rawImages = {
     count,
-    imagesFileName: images.name,
-    labels: { name: labels.name, classes: labelBytes },
+    imagesFileName: imagesFile.name,
+    labels: { name: labelsFile.name, values: labelBytes },
     getPixels,
   }
-  const records = toImageRecords(format, split, raw, partial)
-  if (!partial) checkDatasetIdentity(format, split, { images, pixels, labels, classes: labelBytes })
+  const records = toImageRecords(dataset, split, rawImages, partial)
+  if (!partial)
+    checkDatasetIdentity(dataset, split, {
+      images: imagesFile,
+      pixels,
+      labels: labelsFile,
+      labelValues: labelBytes,
+    })
   return records
 }
 
@@ -276,7 +285,7 @@ interface RawImages {
   count: number
   /** The name of the file with the images. */
   imagesFileName: string
-  labels: { name: string; classes: Uint8Array }
+  labels: { name: string; values: Uint8Array }
   getPixels(image: number): Uint8Array
   getOwner?(image: number): number
 }
@@ -287,29 +296,29 @@ interface RawImages {
  * @throws LabError `dataset`
  */
 export function toImageRecords(
-  format: IdxFormat,
+  dataset: IdxFormat,
   split: Split,
-  raw: RawImages,
+  rawImages: RawImages,
   partial: boolean,
 ): ImageRecords {
-  const { title, classNames, imageShape, firstLabel = 0, isTransposed = false } = format
-  const { count, imagesFileName, labels, getPixels, getOwner } = raw
-  const { classes } = labels
+  const { title, classNames, imageShape, firstLabel = 0, isTransposed = false } = dataset
+  const { count, imagesFileName, labels, getPixels, getOwner } = rawImages
+  const { values: labelValues } = labels
   if (count === 0) throw new LabError('dataset', `${imagesFileName}: has no images.`)
   const lastLabel = firstLabel + classNames.length - 1
-  const invalidIndex = classes.findIndex((label) => label < firstLabel || label > lastLabel)
+  const invalidIndex = labelValues.findIndex((label) => label < firstLabel || label > lastLabel)
   if (invalidIndex >= 0)
     throw new LabError(
       'dataset',
-      `${labels.name}: label ${classes[invalidIndex]} of image ${invalidIndex} is out of range; ${title} has ${firstLabel} to ${lastLabel}. The file is damaged or not of ${title}.`,
+      `${labels.name}: label ${labelValues[invalidIndex]} of image ${invalidIndex} is out of range; ${title} has ${firstLabel} to ${lastLabel}. The file is damaged or not of ${title}.`,
     )
-  if (!partial) checkImageCount(format, split, imagesFileName, count)
-  const order = shuffleIfSorted(classes, split)
+  if (!partial) checkImageCount(dataset, split, imagesFileName, count)
+  const order = shuffleIfSorted(labelValues, split)
   const toFileIndex = (record: number) => (order ? order[record] : record)
   const copyPixels = isTransposed ? copyTransposed : copyRows
   return {
     count,
-    getLabel: (record) => classes[toFileIndex(record)] - firstLabel,
+    getLabel: (record) => labelValues[toFileIndex(record)] - firstLabel,
     getOwner: getOwner && ((record) => getOwner(toFileIndex(record))),
     copyImage: (record, target, offset) =>
       copyPixels(getPixels(toFileIndex(record)), target, offset, imageShape[1]),
@@ -349,7 +358,7 @@ function readIdx(
   content: IdxContent,
 ): [sizes: number[], numbers: Uint8Array] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const headerBytes = 4 + 4 * dimensionCounts[content]
+  const headerBytes = countHeaderBytes(content)
   // The magic number is two zero bytes, 8 for unsigned bytes, and the number of dimensions.
   const hasMagicNumber = (candidate: IdxContent) =>
     bytes.length >= 4 && view.getUint32(0) === 0x0800 + dimensionCounts[candidate]
@@ -407,53 +416,53 @@ interface ParsedIdxFiles {
   images: NamedBytes
   pixels: Uint8Array
   labels: NamedBytes
-  classes: Uint8Array
+  labelValues: Uint8Array
 }
 
 /**
  * Throws if the labels or the images belong to another data set whose files have the same names.
  */
 function checkDatasetIdentity(
-  format: IdxFormat,
+  dataset: IdxFormat,
   split: Split,
-  { images, pixels, labels, classes }: ParsedIdxFiles,
+  { images, pixels, labels, labelValues }: ParsedIdxFiles,
 ): void {
-  if (!format.classCounts) return
-  const sameNamedFormats = Object.values<IdxFormat>(mnistFormats)
-  const counts = String(countLabels(classes, format))
-  if (counts !== String(format.classCounts?.[split])) {
-    const actualFormat = sameNamedFormats.find(
+  if (!dataset.classCounts) return
+  const sameNamedDatasets = Object.values<IdxFormat>(mnistFormats)
+  const counts = String(countLabels(labelValues, dataset))
+  if (counts !== String(dataset.classCounts?.[split])) {
+    const actualDataset = sameNamedDatasets.find(
       ({ classCounts }) => String(classCounts?.[split]) === counts,
     )
     throw new LabError(
       'dataset',
-      `${labels.name}: these are not the labels of ${format.title}. ${formatAdvice(format, actualFormat)}`,
+      `${labels.name}: these are not the labels of ${dataset.title}. ${formatAdvice(dataset, actualDataset)}`,
     )
   }
   const mean = sum(pixels) / pixels.length / 255
   const matchesMean = ({ mean: [expectedMean] }: IdxFormat) =>
     Math.abs(mean - expectedMean) < MEAN_TOLERANCE
-  if (matchesMean(format)) return
-  const meanMismatch = `with a mean pixel of ${mean.toFixed(2)} instead of ${format.mean[0].toFixed(2)}`
+  if (matchesMean(dataset)) return
+  const meanMismatch = `with a mean pixel of ${mean.toFixed(2)} instead of ${dataset.mean[0].toFixed(2)}`
   throw new LabError(
     'dataset',
-    `${images.name}: these are not the images of ${format.title}, ${meanMismatch}. ${formatAdvice(format, sameNamedFormats.find(matchesMean))}`,
+    `${images.name}: these are not the images of ${dataset.title}, ${meanMismatch}. ${formatAdvice(dataset, sameNamedDatasets.find(matchesMean))}`,
   )
 }
 
-const formatAdvice = ({ title }: IdxFormat, actualFormat: IdxFormat | undefined) =>
-  actualFormat
-    ? `They belong to ${actualFormat.title}, whose files have the same names. Keep each data set in a folder of its own.`
+const formatAdvice = ({ title }: IdxFormat, actualDataset: IdxFormat | undefined) =>
+  actualDataset
+    ? `They belong to ${actualDataset.title}, whose files have the same names. Keep each data set in a folder of its own.`
     : `Get the official file, or pass --part if another data set in the format of ${title} is meant.`
 
 /**
  * Recognizes MNIST and Fashion-MNIST, whose files have the same names, by the labels of their
  * training images.
  */
-function recognizeByLabels(labels: Uint8Array): IdxFormat | undefined {
-  const classes = labels.subarray(4 + 4 * dimensionCounts.labels)
+function recognizeByLabels(labelsFile: Uint8Array): IdxFormat | undefined {
+  const labelValues = labelsFile.subarray(countHeaderBytes('labels'))
   return Object.values(mnistFormats).find(
-    (format) => String(countLabels(classes, format)) === String(format.classCounts.train),
+    (dataset) => String(countLabels(labelValues, dataset)) === String(dataset.classCounts.train),
   )
 }
 

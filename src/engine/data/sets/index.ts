@@ -23,9 +23,9 @@ const fileFormats: FileFormat[] = [cifarFileFormat, idxFileFormat, emnistFileFor
 
 /** Returns the file format that reads a data set's official files. */
 export function getFileFormat({ name }: PublishedDataset): FileFormat {
-  const format = fileFormats.find(({ sets }) => Object.hasOwn(sets, name))
-  if (!format) throw new RangeError(`no format has the data set ${name}`)
-  return format
+  const fileFormat = fileFormats.find(({ sets }) => Object.hasOwn(sets, name))
+  if (!fileFormat) throw new RangeError(`no format has the data set ${name}`)
+  return fileFormat
 }
 
 /**
@@ -36,8 +36,8 @@ export async function recognizeDatasetFiles(
   files: readonly File[],
   preferredName?: string,
 ): Promise<PublishedDataset | undefined> {
-  for (const format of fileFormats) {
-    const dataset = await format.recognize(files, preferredName)
+  for (const fileFormat of fileFormats) {
+    const dataset = await fileFormat.recognize(files, preferredName)
     if (dataset) return dataset
   }
 }

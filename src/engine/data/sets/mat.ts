@@ -34,7 +34,7 @@ interface DataElement {
   type: number
   bytes: Uint8Array
   /** The offset of the next element. */
-  next: number
+  nextOffset: number
 }
 
 interface Matrix {
@@ -61,19 +61,20 @@ export async function* readMatVariables({
       'dataset',
       `${name}: saved with -v7.3, which is HDF5; allowed: files saved with -v7 or older.`,
     )
-  if (!isMatFile(bytes) || decodeText(bytes.subarray(126, 128)) !== 'IM')
+  const isLittleEndian = decodeText(bytes.subarray(HEADER_BYTES - 2, HEADER_BYTES)) === 'IM'
+  if (!isMatFile(bytes) || !isLittleEndian)
     throw new LabError('dataset', `${name}: no MATLAB file of level 5. Get it again.`)
   for (let offset = HEADER_BYTES; offset < bytes.length; ) {
     const element = readElement(name, bytes, offset)
-    offset = element.next
+    offset = element.nextOffset
     const matrix =
       element.type === COMPRESSED_TYPE
         ? readElement(name, await inflate(name, element.bytes), 0)
         : element
     if (matrix.type !== MATRIX_TYPE) continue
     const flags = readElement(name, matrix.bytes, 0)
-    const sizes = readElement(name, matrix.bytes, flags.next)
-    const nameElement = readElement(name, matrix.bytes, sizes.next)
+    const sizes = readElement(name, matrix.bytes, flags.nextOffset)
+    const nameElement = readElement(name, matrix.bytes, sizes.nextOffset)
     yield {
       name: decodeText(nameElement.bytes),
       bytes: matrix.bytes,
@@ -86,9 +87,9 @@ export async function* readMatVariables({
  * Unpacks the variable `dataset` of a MATLAB file.
  * @throws LabError `dataset` if the file has none, or is damaged
  */
-export async function unpackMat(fileName: NamedBytes): Promise<NamedBytes> {
-  const { name } = fileName
-  for await (const variable of readMatVariables(fileName))
+export async function unpackMat(file: NamedBytes): Promise<NamedBytes> {
+  const { name } = file
+  for await (const variable of readMatVariables(file))
     if (variable.name === 'dataset') return { name, bytes: variable.bytes }
   throw new LabError(
     'dataset',
@@ -105,7 +106,7 @@ const inflate = (name: string, bytes: Uint8Array) =>
  * @throws LabError `dataset` if something is missing or does not fit
  */
 export function readMatRecords(
-  format: IdxFormat,
+  dataset: IdxFormat,
   split: Split,
   { name, bytes }: NamedBytes,
   partial: boolean,
@@ -114,17 +115,17 @@ export function readMatRecords(
   const [images, labels, writers] = ['images', 'labels', 'writers'].map((field) =>
     readField(name, splitStruct, field),
   )
-  const [count, size] = images.sizes
+  const [count, pixelsPerImage] = images.sizes
   const { numbers: pixels } = images
   if (
     !(pixels instanceof Uint8Array) ||
     !labels.numbers ||
     !writers.numbers ||
-    size !== countImageBytes(format.imageShape)
+    pixelsPerImage !== countImageBytes(dataset.imageShape)
   )
     throw new LabError(
       'dataset',
-      `${name}: has no images of ${format.title}, with labels and writers. Get the official file.`,
+      `${name}: has no images of ${dataset.title}, with labels and writers. Get the official file.`,
     )
   for (const [fieldName, { length }] of Object.entries({
     labels: labels.numbers,
@@ -137,13 +138,13 @@ export function readMatRecords(
       )
   const writerIds = writers.numbers
   return toImageRecords(
-    format,
+    dataset,
     split,
     {
       count,
       imagesFileName: name,
-      labels: { name, classes: Uint8Array.from(labels.numbers) },
-      getPixels: createImageReader(pixels, count, size),
+      labels: { name, values: Uint8Array.from(labels.numbers) },
+      getPixels: createImageReader(pixels, count, pixelsPerImage),
       getOwner: (record) => writerIds[record],
     },
     partial,
@@ -151,8 +152,8 @@ export function readMatRecords(
 }
 
 /**
- * The number of images that are transposed at once. Reading one alone would take a pixel from each
- * of 784 places in memory.
+ * The number of images that are transposed at once. Transposing one image at a time would be slow,
+ * because its 784 pixels are far apart in memory.
  */
 const IMAGES_PER_BLOCK = 256
 
@@ -163,20 +164,24 @@ const IMAGES_PER_BLOCK = 256
 function createImageReader(
   pixels: Uint8Array,
   count: number,
-  size: number,
+  pixelsPerImage: number,
 ): (image: number) => Uint8Array {
-  const block = new Uint8Array(IMAGES_PER_BLOCK * size)
+  const block = new Uint8Array(IMAGES_PER_BLOCK * pixelsPerImage)
   let cachedStart = -1
   return (image) => {
     const start = image - (image % IMAGES_PER_BLOCK)
     if (start !== cachedStart) {
       const end = Math.min(start + IMAGES_PER_BLOCK, count)
-      for (let pixel = 0; pixel < size; pixel++)
-        for (let from = start, to = pixel; from < end; from++, to += size)
-          block[to] = pixels[pixel * count + from]
+      for (let pixel = 0; pixel < pixelsPerImage; pixel++)
+        for (
+          let sourceImage = start, blockOffset = pixel;
+          sourceImage < end;
+          sourceImage++, blockOffset += pixelsPerImage
+        )
+          block[blockOffset] = pixels[pixel * count + sourceImage]
       cachedStart = start
     }
-    return block.subarray((image - start) * size, (image - start + 1) * size)
+    return block.subarray((image - start) * pixelsPerImage, (image - start + 1) * pixelsPerImage)
   }
 }
 
@@ -195,7 +200,7 @@ function parseMatrix(fileName: string, bytes: Uint8Array): Matrix {
   let offset = 0
   const readNextElement = () => {
     const element = readElement(fileName, bytes, offset)
-    offset = element.next
+    offset = element.nextOffset
     return element
   }
   const flags = readNextElement()
@@ -217,24 +222,26 @@ function parseMatrix(fileName: string, bytes: Uint8Array): Matrix {
 }
 
 /**
- * Reads a data element. In the small format, the upper half of the first word is the length, and up
- * to four bytes of data follow within the tag.
+ * Reads a data element. Its tag has two little-endian words of four bytes: the type and the length.
+ * In the small format, the first word has both (the length in its upper half), and the second word
+ * holds the data.
  */
 function readElement(fileName: string, bytes: Uint8Array, offset: number): DataElement {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (offset + 8 <= bytes.length) {
     const firstWord = view.getUint32(offset, true)
-    if (firstWord >>> 16 > 0)
+    const smallFormatLength = firstWord >>> 16
+    if (smallFormatLength > 0)
       return {
         type: firstWord & 0xffff,
-        bytes: bytes.subarray(offset + 4, offset + 4 + (firstWord >>> 16)),
-        next: offset + 8,
+        bytes: bytes.subarray(offset + 4, offset + 4 + smallFormatLength),
+        nextOffset: offset + 8,
       }
     const end = offset + 8 + view.getUint32(offset + 4, true)
     // All elements but compressed ones fill multiples of eight bytes.
     const next = firstWord === COMPRESSED_TYPE ? end : offset + Math.ceil((end - offset) / 8) * 8
     if (end <= bytes.length)
-      return { type: firstWord, bytes: bytes.subarray(offset + 8, end), next }
+      return { type: firstWord, bytes: bytes.subarray(offset + 8, end), nextOffset: next }
   }
   throw new LabError('dataset', `${fileName}: cut short, or damaged. Get it again.`)
 }
@@ -248,7 +255,7 @@ function decodeNumbers(fileName: string, { type, bytes }: DataElement): NumericA
       `${fileName}: has data of type ${type} where numbers are expected.`,
     )
   if (ArrayType === Uint8Array) return bytes as Uint8Array<ArrayBuffer>
-  // Numbers must begin at a multiple of their size.
+  // The bytes are copied, because a typed array must be aligned to the size of its elements.
   return new ArrayType(bytes.slice().buffer)
 }
 

@@ -40,6 +40,7 @@ export class PickledCall {
 
 const PROTO = 0x80
 const STOP = 0x2e
+const NEWLINE = 0x0a
 const utf8 = new TextDecoder()
 
 /** Returns the text of a string of Python 2 or 3, and undefined for other values. */
@@ -159,11 +160,10 @@ class PickleMachine {
   }
 
   readLine(): Uint8Array {
-    const end = this.file.bytes.indexOf(0x0a, this.offset)
-    return this.readBytes((end < 0 ? this.file.bytes.length : end) + 1 - this.offset).subarray(
-      0,
-      -1,
-    )
+    const newlineOffset = this.file.bytes.indexOf(NEWLINE, this.offset)
+    const lineEnd = newlineOffset < 0 ? this.file.bytes.length : newlineOffset
+    const lineWithNewline = this.readBytes(lineEnd + 1 - this.offset)
+    return lineWithNewline.subarray(0, -1)
   }
 
   push(value: PickleValue): void {

@@ -164,7 +164,7 @@ export const dataConstraints: Constraint[] = [
     )
   }),
   warnIf('indices', (run) => {
-    const { shared: sharedCount, leakedCount, tests: testSplits } = getOwnIndices(run) ?? {}
+    const { sharedCount, leakedCount, tests: testSplits } = getOwnIndices(run) ?? {}
     const ignoresTestSplits =
       usesClientSampling(run) || (run.modality.needsBackbone && !findUserData(run))
     return [

@@ -65,7 +65,7 @@ export function findConfigVersion(config: RunConfig): number {
 
 function needsVersion8(config: RunConfig): boolean {
   const indices = getOwnIndices(config)
-  const hasTestSplitsOrOverlap = Boolean(indices?.tests || indices?.shared)
+  const hasTestSplitsOrOverlap = Boolean(indices?.tests || indices?.sharedCount)
   const hasDirectedEdges = config.graph.includes('>')
   return (
     config.trainerVersion > 7 ||

@@ -135,7 +135,7 @@ export const versionSwitchConstraints = [
 const disjointShardsConstraint = refuseIf(
   'indices',
   (run) =>
-    Boolean(getOwnIndices(run)?.shared) &&
+    Boolean(getOwnIndices(run)?.sharedCount) &&
     'allowed: shards without overlap, or version 8 of the settings',
 )
 

@@ -180,7 +180,7 @@ async function loadTestSet(
         ? `This is the folder of the model’s own run, so only its test images count: ${excludedCount} others are left out.`
         : 'All images count as test images. If the model has learned from some of them, the result is too good.'
     return {
-      test: { ...test, images: test.rows ?? test.images },
+      test: { ...test, images: test.embeddings ?? test.images },
       names: testClassNames,
       notes: [...files.source.notes, leakageNote],
     }

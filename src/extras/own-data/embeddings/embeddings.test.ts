@@ -106,7 +106,7 @@ it('trains on the precomputed embeddings that come with own images', async () =>
   const own = {
     images: new Uint8Array(20 * 32 * 32 * 3),
     labels,
-    rows: new Uint8Array(20 * width).map((_, i) =>
+    embeddings: new Uint8Array(20 * width).map((_, i) =>
       quantizeFeature(labels[Math.floor(i / width)] - 0.5),
     ),
   }

@@ -268,6 +268,6 @@ export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | u
     images: scaleImages(resolveOwnImageFormat(config).imageShape),
     labels: Uint8Array.from(usedIndices, (i) => classes.indexOf(foldName(data.labels[i]))),
     ...(getModality(config).needsBackbone &&
-      !isLegacy && { detailed: scaleImages(backbone.input.imageShape) }),
+      !isLegacy && { backboneImages: scaleImages(backbone.input.imageShape) }),
   }
 }

@@ -119,18 +119,18 @@ async function embedWorkerData(
   embed: EmbedAll,
 ): Promise<WorkerData> {
   const totalImages = data.shard.labels.length + data.test.labels.length
-  // `rows` are embeddings that were computed earlier, and `detailed` the images at the backbone's
-  // resolution.
+  // Embeddings that were computed earlier are reused. Otherwise, the images at the backbone's
+  // resolution are preferred.
   const embedExamples = async (
-    { images, labels, rows, detailed }: Examples,
+    { images, labels, embeddings, backboneImages }: Examples,
     countBefore: number,
   ) => ({
     labels,
     images:
-      rows ??
+      embeddings ??
       (await embed(
-        detailed ?? images,
-        detailed ? backbone.input.imageShape : data.imageShape,
+        backboneImages ?? images,
+        backboneImages ? backbone.input.imageShape : data.imageShape,
         (fraction) =>
           onProgress?.('photos', (countBefore + fraction * labels.length) / totalImages),
       )),

@@ -126,7 +126,7 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
       givenUses &&
       'The partition gives each worker a test split, so the test set of the files is not used.',
     !givenTests &&
-      Number(getOwnIndices(config)?.shared) > 0 &&
+      Number(getOwnIndices(config)?.sharedCount) > 0 &&
       `One worker may be tested on ${examplesNoun} from which another learns. Give each shard a test split.`,
     firstCopyPositions &&
       describeDuplicates(firstCopyPositions, positions, getTestPositions(), examplesNoun),
@@ -321,12 +321,12 @@ const createIndicesGetter = (positions: readonly Uint32Array[], indices?: Uint32
 
 function concatExamples(parts: readonly Examples[]): Examples {
   if (parts.length === 1) return parts[0]
-  const concatField = (name: 'images' | 'labels' | 'fingerprints' | 'rows') =>
+  const concatField = (name: 'images' | 'labels' | 'fingerprints' | 'embeddings') =>
     concatBytes(...parts.flatMap((part) => part[name] ?? []))
   return {
     images: concatField('images'),
     labels: concatField('labels'),
-    ...(parts[0].rows && { rows: concatField('rows') }),
+    ...(parts[0].embeddings && { embeddings: concatField('embeddings') }),
     ...(parts[0].fingerprints && { fingerprints: concatField('fingerprints') }),
     ...(parts[0].targets && {
       targets: Float32Array.from(parts.flatMap(({ targets = [] }) => [...targets])),
@@ -415,13 +415,13 @@ function applyPartition(
           positionsByClass.map((positionList) =>
             Uint32Array.from(positionList, (position) => owners?.[position] ?? 0),
           ),
-          { workers, seed, records: examplesNoun },
+          { workers, seed, exampleNoun: examplesNoun },
         )
       : drawPartition({
           ...config,
           classCounts: positionsByClass.map(({ length }) => length),
           scheme,
-          records: examplesNoun,
+          exampleNoun: examplesNoun,
         })
   const positionsByRank = pieces.map((workerPieces) =>
     workerPieces.flatMap((piece) =>

@@ -284,8 +284,7 @@ async function loadListedImages(
       ),
     )
 
-  // `Examples` keeps embeddings in its field `rows`.
-  const allExamples = { images, labels, ...(embeddings && { rows: embeddings }) }
+  const allExamples = { images, labels, ...(embeddings && { embeddings }) }
   const isReadable = (position: number) => !unreadable.has(position)
   const readablePositions = [...files.keys()].filter(isReadable)
   const readableExamples =

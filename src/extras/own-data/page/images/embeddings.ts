@@ -78,14 +78,14 @@ export async function embedImage(image: Uint8Array): Promise<Uint8Array> {
 }
 
 /**
- * Returns the concatenated embeddings of these images as the field `rows` of `Examples`. If one is
+ * Returns the concatenated embeddings of these images as a field of `Examples`. If one is
  * missing, it returns no field, and the training worker embeds the images itself.
  */
-export function collectEmbeddings(images: readonly Uint8Array[]): { rows?: Uint8Array } {
+export function collectEmbeddings(images: readonly Uint8Array[]): { embeddings?: Uint8Array } {
   const embeddings = images.flatMap((image) => embeddingByImage.get(image) ?? [])
   if (embeddings.length === 0 || embeddings.length < images.length) return {}
   const concatenated = new Uint8Array(embeddings.length * embeddings[0].length)
   for (const [i, embedding] of embeddings.entries())
     concatenated.set(embedding, i * embedding.length)
-  return { rows: concatenated }
+  return { embeddings: concatenated }
 }
