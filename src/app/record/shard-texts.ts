@@ -16,7 +16,9 @@ export const shardTexts = {
     minCount === maxCount
       ? `${formatCount(minCount)} images each`
       : `${formatCount(minCount)} to ${formatCount(maxCount)} images each`,
+  /** for a partition that keeps all examples of each data owner on one worker */
   wholeOwners: 'whole owners',
+  /** for cross-device runs, in which the workers simulate many clients */
   clients: {
     title: 'What the clients have',
     unit: (clients: string, perRound: string) => `${clients} clients, ${perRound} in each round`,
@@ -24,7 +26,8 @@ export const shardTexts = {
     pictures: 'Images of a client',
     classes: 'Classes of a client',
   },
-  nextRun: (data: string | undefined) => (data ? `next run: ${data}` : 'next run'),
+  nextRun: (dataDescription: string | undefined) =>
+    dataDescription ? `next run: ${dataDescription}` : 'next run',
   accuracyUnit: (stepText: string) => `% of test images, after ${stepText}`,
   label: 'Images by class and worker',
   accuracyLabel: 'Test accuracy by class and worker',
@@ -86,7 +89,7 @@ const overridesByModality = {
   tabular: tabularTexts,
 } satisfies Record<Modality['id'], object>
 
-export const getShardTexts = (choice: DataChoice) => ({
+export const getShardTexts = (dataChoice: DataChoice) => ({
   ...shardTexts,
-  ...overridesByModality[getModality(choice).id],
+  ...overridesByModality[getModality(dataChoice).id],
 })

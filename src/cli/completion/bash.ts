@@ -79,9 +79,9 @@ function buildValueCases(commands: CommandWords[]): string {
  * Returns the case that completes what can follow a command: its options, subcommands or argument.
  */
 function buildCommandCase(command: CommandWords): string {
-  const { commands, options, argument } = command
+  const { commands: subcommands, options, argument } = command
   const flags = options.map(({ flag }) => flag).join(' ')
-  const names = argument?.kind === 'names' ? argument.names : commands.map(({ name }) => name)
+  const names = argument?.kind === 'names' ? argument.names : subcommands.map(({ name }) => name)
   const nonFlagAction =
     argument?.kind === 'files'
       ? ['_lab_files', ...names].join(' ')

@@ -17,22 +17,31 @@ compdef _lab lab
 
 const toFunctionName = (path: string[]) => ['_lab', ...path].join('_')
 
-function buildCommandFunction({ path, commands, options, argument }: CommandWords): string {
-  const specs = options.map(buildOptionSpec)
-  if (commands.length === 0) {
+function buildCommandFunction({
+  path,
+  commands: subcommands,
+  options,
+  argument,
+}: CommandWords): string {
+  const argumentSpecs = options.map(buildOptionSpec)
+  if (subcommands.length === 0) {
     if (argument)
-      specs.push(
-        quote(`*:${argument.kind === 'files' ? 'file' : 'name'}:${toCompletionAction(argument)}`),
+      argumentSpecs.push(
+        quoteForShell(
+          `*:${argument.kind === 'files' ? 'file' : 'name'}:${toCompletionAction(argument)}`,
+        ),
       )
-    return `${toFunctionName(path)}() {\n  _arguments \\\n    ${specs.join(' \\\n    ')}\n}`
+    return `${toFunctionName(path)}() {\n  _arguments \\\n    ${argumentSpecs.join(' \\\n    ')}\n}`
   }
-  const commandDescriptions = commands.map(({ name, summary }) => quote(`${name}:${summary}`))
-  const cases = commands.map(({ name }) => `${name}) ${toFunctionName([...path, name])} ;;`)
+  const commandDescriptions = subcommands.map(({ name, summary }) =>
+    quoteForShell(`${name}:${summary}`),
+  )
+  const cases = subcommands.map(({ name }) => `${name}) ${toFunctionName([...path, name])} ;;`)
   return `${toFunctionName(path)}() {
   local curcontext="$curcontext" state state_descr line
   typeset -A opt_args
   _arguments -C \\
-    ${[...specs, "'1: :->command'", "'*:: :->rest'"].join(' \\\n    ')}
+    ${[...argumentSpecs, "'1: :->command'", "'*:: :->rest'"].join(' \\\n    ')}
   case $state in
     command)
       local -a commands=(
@@ -49,7 +58,7 @@ function buildCommandFunction({ path, commands, options, argument }: CommandWord
 
 function buildOptionSpec({ flag, summary, values }: OptionWords): string {
   const description = `[${summary.replace(/[[\]\\]/g, '\\$&')}]`
-  return quote(
+  return quoteForShell(
     values ? `${flag}=${description}:value:${toCompletionAction(values)}` : `${flag}${description}`,
   )
 }
@@ -70,4 +79,4 @@ function toCompletionAction(values: CompletableValues): string {
   }
 }
 
-const quote = (text: string) => `'${text.replaceAll("'", "'\\''")}'`
+const quoteForShell = (text: string) => `'${text.replaceAll("'", "'\\''")}'`

@@ -12,8 +12,8 @@ export class AliasedOption extends Option {
   private readonly storedOption: Option
 
   /**
-   * @param path the stored name: `privacy.noise`
-   * @param usage with the standard flag: `--noise-multiplier <number>`
+   * @param path the stored name, such as `privacy.noise`
+   * @param usage the standard flag with its value, such as `--noise-multiplier <number>`
    */
   constructor(path: string, usage: string, description: string) {
     const storedFlag = toFlag(getStoredFieldName({ path }))

@@ -13,7 +13,7 @@
 import { z } from 'zod'
 import { backendNames, findUserData, numberOrNaN, parseRunConfig } from '../../engine/index.ts'
 import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
-import { sentSoFar } from './sent-so-far.ts'
+import { sentSoFarSchema } from './sent-so-far.ts'
 
 const peerId = z.string().min(1).max(80)
 export const MAX_TEXT_LENGTH = 2_000
@@ -56,7 +56,7 @@ const runStatus = z
      * left the roster.
      */
     workers: z
-      .array(z.object({ id: peerId, name: z.string().max(60), sent: sentSoFar.optional() }))
+      .array(z.object({ id: peerId, name: z.string().max(60), sent: sentSoFarSchema.optional() }))
       .min(1)
       .max(MAX_TABS),
     /**

@@ -10,15 +10,21 @@ import type { TabStorage } from '../../p2p/index.ts'
 
 const STORAGE_KEY = 'tabswarm-sent'
 
-export const sentSoFar = stepEvent.pick({
+/**
+ * The bytes that a worker has sent: vectors (payload), and the headers of their messages (framing).
+ */
+export const sentSoFarSchema = stepEvent.pick({
   payloadBytes: true,
   framingBytes: true,
   payloadByKind: true,
 })
-export type SentSoFar = z.output<typeof sentSoFar>
+export type SentSoFar = z.output<typeof sentSoFarSchema>
 
-const countsOfRun = z.object({ run: z.string(), byWorker: z.record(z.string(), sentSoFar) })
-type CountsOfRun = z.output<typeof countsOfRun>
+const countsOfRunSchema = z.object({
+  run: z.string(),
+  byWorker: z.record(z.string(), sentSoFarSchema),
+})
+type CountsOfRun = z.output<typeof countsOfRunSchema>
 
 /** Counts only grow, so the larger one is the later one. */
 export function chooseLaterCount(first?: SentSoFar, second?: SentSoFar): SentSoFar | undefined {
@@ -65,7 +71,7 @@ export class KnownSentBytes {
 
 function parseCounts(json: string | null | undefined): CountsOfRun | undefined {
   try {
-    return countsOfRun.safeParse(JSON.parse(json ?? 'null')).data
+    return countsOfRunSchema.safeParse(JSON.parse(json ?? 'null')).data
   } catch {
     return undefined
   }

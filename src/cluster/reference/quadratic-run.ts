@@ -44,6 +44,7 @@ export interface QuadraticRun {
   definition: AlgorithmDefinition
   hyperparameters: Record<string, unknown>
   compressor: Compressor
+  /** The second compressor, of algorithms that have two. */
   resetCompressor: Compressor
   /** Mixing matrices, used in turn for the communication rounds. */
   matrices: number[][][]
@@ -99,13 +100,13 @@ export async function runQuadratic(
   onStep: (steps: number, workers: QuadraticWorker[], sentScalars: number) => Promise<void>,
 ): Promise<void> {
   const counter = new ScalarCounter(run)
-  const space = backend.vectors(run.dimension)
+  const vectorSpace = backend.vectors(run.dimension)
   const workers = createWorkers(run, counter, () => {
-    const memory = new Memory(space)
+    const memory = new Memory(vectorSpace)
     const model = memory.vector('model')
     model.write(Float32Array.from(run.initial))
     const { compressor, resetCompressor, optimizer, weightDecay, innerMatrices: matrices } = run
-    const parts = {
+    const algorithmParts = {
       model,
       memory,
       compressor,
@@ -118,7 +119,7 @@ export async function runQuadratic(
     return {
       memory,
       algorithm: run.definition.create(run.hyperparameters, {
-        ...parts,
+        ...algorithmParts,
         pull: run.pull,
         steps: run.steps,
       }),
@@ -155,6 +156,7 @@ class ScalarCounter {
   /** Counts this worker's upload and its part of the one broadcast, for a server. */
   countServerRound(uploadedScalars: number, downloadedScalars: number): void {
     const { definition, dimension, workers } = this.run
+    // With `denseDown`, the server sends the whole vector back, even if the uploads were sparse.
     const broadcastScalars = definition.denseDown ? dimension : downloadedScalars
     this.scalars += uploadedScalars + broadcastScalars / workers
   }
@@ -177,7 +179,7 @@ function createWorkers(
     members: Array.from({ length: run.workers }, (_, rank) => `worker-${rank}`),
   }
   const { matrices, time, optimizer = { id: 'sgd' }, weightDecay } = run
-  const decay = getGradientDecay(
+  const gradientWeightDecay = getGradientDecay(
     run.definition.ownOptimizer?.(run.hyperparameters) ?? optimizer,
     weightDecay,
   )
@@ -195,7 +197,7 @@ function createWorkers(
       createRosterChangedError: (rosterNumber) => new RosterChanged(rosterNumber),
       ...run.exchange,
     })
-    const nextMatrix = () => matrices[round++ % matrices.length]
+    const takeNextMixingMatrix = () => matrices[round++ % matrices.length]
     const clock = network.clock(selfId)
     const { memory, algorithm, gradient } = createAlgorithm()
     const roundLength = run.definition.stepsPerRound(run.hyperparameters)
@@ -217,17 +219,27 @@ function createWorkers(
         const point = await position.read()
         const { curvature, minimizer } = run.problem
         gradient.write(
-          point.map((p, d) => curvature[rank][d] * (p - minimizer[rank][d]) + decay * p),
+          point.map(
+            (p, d) => curvature[rank][d] * (p - minimizer[rank][d]) + gradientWeightDecay * p,
+          ),
         )
         clock.advance(time?.gradientSeconds[rank] ?? 0)
         return gradient
       },
       mix(vectors) {
-        counter.countGossip(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
+        counter.countGossip(
+          Object.keys(vectors).length * run.dimension,
+          takeNextMixingMatrix(),
+          rank,
+        )
         return exchangeVectors(vectors, (arrays) => exchange.mix(arrays))
       },
       beginMix(vectors) {
-        counter.countGossip(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
+        counter.countGossip(
+          Object.keys(vectors).length * run.dimension,
+          takeNextMixingMatrix(),
+          rank,
+        )
         return beginExchange(vectors, (arrays) => exchange.beginMix(arrays))
       },
       average(vectors, algorithmScalars) {
@@ -256,12 +268,12 @@ function createWorkers(
       },
       mixMessages(messages, kinds) {
         const scalars = messages.reduce((sum, message) => sum + countScalars(message), 0)
-        counter.countGossip(scalars, nextMatrix(), rank)
+        counter.countGossip(scalars, takeNextMixingMatrix(), rank)
         return exchange.mixMessages(kinds ?? 'model', messages)
       },
       neighbors: () => exchange.neighbors(),
       trade(messages) {
-        counter.countGossip(run.dimension, nextMatrix(), rank)
+        counter.countGossip(run.dimension, takeNextMixingMatrix(), rank)
         return tradeModelSums(exchange, messages)
       },
       weights: () => exchange.weights(),

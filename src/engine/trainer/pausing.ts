@@ -50,13 +50,14 @@ export class PauseGate {
     const { options, progress } = this.parts
     const hasReachedPause = this.pauseStep !== null && progress.step >= this.pauseStep
     // After workers have come or gone, `settled` is false until all have agreed on the step. That
-    // cannot wait for the pause to end.
+    // agreement cannot wait for the pause to end, so the worker does not pause before it.
     return hasReachedPause && !progress.isStopped && options.communicator.settled
   }
 
   /**
-   * Reports the pending losses. On a CPU it also reports the pending sketches of the model; on a
-   * GPU those would cost another read-back, so they are read with the next loss.
+   * Reports the pending losses. On a CPU it also reports the pending sketches (small random
+   * projections) of the model; on a GPU those would cost another read-back, so they are read with
+   * the next loss.
    */
   private reportLastSteps(): Promise<void> {
     return this.parts.device.gradient.gpu

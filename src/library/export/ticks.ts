@@ -16,25 +16,25 @@ export interface AxisTicks {
 export function chooseAxisTicks(
   { min, max }: { min: number; max: number },
   {
-    log,
-    count,
+    log: isLogarithmic,
+    count: intervalCount,
     fromZero = false,
     isZoomed = false,
   }: { log: boolean; count: number; fromZero?: boolean; isZoomed?: boolean },
 ): AxisTicks {
   if (!Number.isFinite(min) || !Number.isFinite(max)) return { domain: [0, 1], ticks: [0, 1] }
-  return log
+  return isLogarithmic
     ? chooseLogTicks(min, max)
-    : chooseLinearTicks(isZoomed ? min : chooseAxisStart(min, max, fromZero), max, count)
+    : chooseLinearTicks(isZoomed ? min : chooseAxisStart(min, max, fromZero), max, intervalCount)
 }
 
 /** Returns a value's position on an axis, from 0 at its beginning to 1 at its end. */
 export function toAxisFraction(
   [low, high]: readonly number[],
-  log: boolean,
+  isLogarithmic: boolean,
   value: number,
 ): number {
-  const scale = log ? Math.log10 : (value: number) => value
+  const scale = isLogarithmic ? Math.log10 : (value: number) => value
   return (scale(value) - scale(low)) / (scale(high) - scale(low))
 }
 
@@ -47,15 +47,15 @@ const chooseAxisStart = (min: number, max: number, fromZero: boolean) => {
   return min >= 0 && (fromZero || fillsMostOfHeight || isFlat) ? 0 : min
 }
 
-function chooseLinearTicks(low: number, max: number, count: number): AxisTicks {
+function chooseLinearTicks(low: number, max: number, intervalCount: number): AxisTicks {
   // If values differ only in their last digits, the axis spans at least a millionth of their size.
   const span = Math.max(max - low, Math.abs(max) * 1e-6) || 1
-  const roughStep = span / count
-  const power = 10 ** Math.floor(Math.log10(roughStep))
+  const roughStep = span / intervalCount
+  const powerOfTen = 10 ** Math.floor(Math.log10(roughStep))
   const step =
     [1, 2, 5, 10]
-      .map((factor) => factor * power)
-      .find((candidate) => candidate >= roughStep * 0.999) ?? 10 * power
+      .map((factor) => factor * powerOfTen)
+      .find((candidate) => candidate >= roughStep * 0.999) ?? 10 * powerOfTen
   // The tolerance keeps a rounding error from adding an interval at either end.
   const firstMultiple = Math.floor(low / step + 1e-9)
   const lastMultiple = Math.max(firstMultiple + 1, Math.ceil(max / step - 1e-9))
@@ -66,12 +66,12 @@ function chooseLinearTicks(low: number, max: number, count: number): AxisTicks {
 }
 
 function chooseLogTicks(min: number, max: number): AxisTicks {
-  const firstPower = Math.floor(Math.log10(min))
-  const lastPower = Math.max(firstPower + 1, Math.ceil(Math.log10(max)))
-  const factors = lastPower - firstPower <= 2 ? [1, 2, 5] : [1]
+  const firstExponent = Math.floor(Math.log10(min))
+  const lastExponent = Math.max(firstExponent + 1, Math.ceil(Math.log10(max)))
+  const factors = lastExponent - firstExponent <= 2 ? [1, 2, 5] : [1]
   const candidates: number[] = []
-  for (let power = firstPower; power <= lastPower; power++)
-    for (const factor of factors) candidates.push(removeRoundingError(factor * 10 ** power))
+  for (let exponent = firstExponent; exponent <= lastExponent; exponent++)
+    for (const factor of factors) candidates.push(removeRoundingError(factor * 10 ** exponent))
   const low = candidates.filter((tick) => tick <= min).at(-1) ?? candidates[0]
   const high =
     candidates.find((tick) => tick >= max && tick > low) ?? candidates[candidates.length - 1]

@@ -20,14 +20,17 @@ export interface MemoryNetworkOptions {
    * default links take no time.
    */
   links?: LinkModel | ((from: PeerId, to: PeerId) => LinkModel)
-  /** Seed for the losses; default 0. */
+  /** Seed for the random loss of messages; default 0. */
   seed?: number
   /**
    * Ports to peers in networks of other threads, by peer. Each two threads are joined by one
    * channel. By default there are none.
    */
   ports?: ReadonlyMap<PeerId, MessagePort>
-  /** Length of the links' chunks, for the byte count. */
+  /**
+   * Length of the chunks into which real links cut a message. Each chunk's header counts as sent
+   * bytes.
+   */
   chunkBytes?: number
   /**
    * Runs each delivery later; by default one microtask later. Messages between two peers stay in
@@ -163,7 +166,7 @@ class LocalMemoryNetwork implements MemoryNetwork {
     const bytes =
       message.byteLength + countChunkHeaderBytes(message.byteLength, this.options.chunkBytes)
     const receiversByPort = new Map<MessagePort, PortMessage['to']>()
-    let isNeededHere = false
+    let isNeededInThisThread = false
     for (const peer of to) {
       const port = this.ports.get(peer)
       if (this.disconnectedPeers.has(peer) || !(port || this.nodes.has(peer))) continue
@@ -174,11 +177,11 @@ class LocalMemoryNetwork implements MemoryNetwork {
         receivers.push({ peer, arrival })
         receiversByPort.set(port, receivers)
       } else {
-        isNeededHere = true
+        isNeededInThisThread = true
         this.deliverLater(from, peer, { message, arrival })
       }
     }
-    this.sendThroughPorts(from, message, receiversByPort, isNeededHere)
+    this.sendThroughPorts(from, message, receiversByPort, isNeededInThisThread)
   }
 
   /**
@@ -189,16 +192,16 @@ class LocalMemoryNetwork implements MemoryNetwork {
     from: PeerId,
     message: ArrayBuffer,
     receiversByPort: ReadonlyMap<MessagePort, PortMessage['to']>,
-    isNeededHere: boolean,
+    isNeededInThisThread: boolean,
   ): void {
-    let remainingOwners = receiversByPort.size + (isNeededHere ? 1 : 0)
+    let remainingThreadCount = receiversByPort.size + (isNeededInThisThread ? 1 : 0)
     for (const [port, to] of receiversByPort) {
-      const isLastOwner = remainingOwners === 1
-      remainingOwners--
+      const isLastThread = remainingThreadCount === 1
+      remainingThreadCount--
       const portMessage: PortMessage = {
         from,
         to,
-        message: isLastOwner ? message : message.slice(0),
+        message: isLastThread ? message : message.slice(0),
       }
       port.postMessage(portMessage, [portMessage.message])
     }

@@ -1,6 +1,6 @@
 /*
  * The binary layout of a frame, the message between two workers. A round frame carries vectors. A
- * settle frame has none; with it, the workers of a new roster agree on their step. All integers are
+ * settle frame has none; with it, the workers of a new roster (list of members) agree on their step. All integers are
  * little-endian, and every section begins at a multiple of four bytes. The header is:
  *
  *      0  u32  magic "TSWF"

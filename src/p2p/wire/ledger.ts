@@ -11,7 +11,10 @@ export type { PayloadByKind }
 export interface ByteCount {
   /** Encoded values of training vectors, with their positions if they have any. */
   payload: number
-  /** Headers and checksums of frames with payload, and their chunk headers. */
+  /**
+   * Headers and checksums of the messages (frames) that carry payload, and the headers of the
+   * chunks into which they are cut.
+   */
   framing: number
   /** Membership, metrics, and everything that is exchanged only for evaluations. */
   control: number

@@ -52,9 +52,11 @@ export const pageTexts = {
   },
   badAddress: 'Parts of this page’s address were ignored:',
   worker: (rank: number) => `worker ${rank}`,
+  /** The badges beside a tab's name. */
   tags: { you: 'you', host: 'host', hidden: 'hidden', headless: 'no browser' },
   headlessHint: 'A program that trains along without a browser, started with “lab worker”.',
   simulated: 'simulated',
+  /** What a tab is doing. */
   status: {
     here: 'in the room',
     lost: 'gone',
@@ -90,7 +92,10 @@ export const pageTexts = {
     hasOthers
       ? 'If this phone locks, the others go on without it.'
       : 'If this phone locks, training waits for it.',
-  /** warnings by whether the phone's screen may turn off during training */
+  /**
+   * The keys answer whether the phone's screen may turn off during training. The values are the
+   * warnings.
+   */
   screen: {
     no: null,
     'until tapped': 'Tap this page once: the browser keeps the screen on only after a tap.',

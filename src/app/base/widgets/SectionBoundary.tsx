@@ -41,8 +41,8 @@ export function SectionBoundary({
   return (
     <ErrorBoundary
       resetKeys={resetKeys}
-      fallbackRender={(failure) =>
-        wrapError(<SectionError {...failure} name={name} recovery={recovery} />)
+      fallbackRender={(fallbackProps) =>
+        wrapError(<SectionError {...fallbackProps} name={name} recovery={recovery} />)
       }
     >
       {children}
@@ -62,7 +62,7 @@ export function SectionError({
 }: FallbackProps & Pick<Props, 'name' | 'recovery'>) {
   const { message, stack } = error instanceof Error ? error : new Error(String(error))
   // The query and the fragment are left out, because they may contain a room's secret.
-  const details = [
+  const errorReport = [
     name,
     location.origin + location.pathname,
     navigator.userAgent,
@@ -85,7 +85,7 @@ export function SectionError({
         <button type="button" className="plain" onClick={() => location.reload()}>
           {errorTexts.reload}
         </button>
-        <CopyButton value={details}>
+        <CopyButton value={errorReport}>
           {({ copied, copy }) => (
             <button type="button" className="plain" onClick={copy}>
               {copied ? errorTexts.copied : errorTexts.copy}

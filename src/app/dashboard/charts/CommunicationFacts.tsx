@@ -20,19 +20,19 @@ const texts = chartTexts.communication
 interface Props {
   run: ShownRun
   metrics: MetricsStore
-  /** the last row of the plot */
+  /** the chart's last row, which has the megabytes sent so far for each kind of message */
   lastRow: ChartRow
 }
 
 export function CommunicationFacts({ run, metrics, lastRow }: Props) {
   // The chart has one stacked layer for each kind of message, and needs no lines of single workers.
-  const layers = communicationChart
+  const chartLayers = communicationChart
     .listLines([])
     .filter(({ key, isLayer }) => isLayer && lastRow[key] !== undefined)
   return (
     <div className="communication-facts">
       <ul>
-        {layers.map(({ key, name, color }) => (
+        {chartLayers.map(({ key, name, color }) => (
           <li key={key}>
             <i style={{ background: color }} /> {name}{' '}
             <b>{communicationChart.format(lastRow[key] ?? 0)}</b>

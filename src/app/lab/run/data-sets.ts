@@ -30,9 +30,9 @@ let serverWatcher: ReturnType<typeof watchDatasetStatuses> | undefined
  * Keeps the state of data sets in the store up to date, both the server's and this browser's.
  * Returns a function that stops it.
  */
-export function watchDatasets(base: URL): () => void {
-  listOpfsDatasets().then((names) => {
-    for (const name of names)
+export function watchDatasets(baseUrl: URL): () => void {
+  listOpfsDatasets().then((datasetNames) => {
+    for (const name of datasetNames)
       setLocalStatus(name, {
         title: isPublishedDatasetName(name) ? datasetFormats[name].title : name,
         state: 'ready',
@@ -40,7 +40,7 @@ export function watchDatasets(base: URL): () => void {
         message: 'prepared in this browser',
       })
   })
-  serverWatcher = watchDatasetStatuses(base, (statuses) => {
+  serverWatcher = watchDatasetStatuses(baseUrl, (statuses) => {
     for (const [name, status] of Object.entries(statuses)) {
       if (status.state === 'ready' && serverStatuses[name]?.state === 'preparing')
         addToLog('info', `${status.title} is ready.`)
@@ -117,10 +117,10 @@ export async function prepareDatasetFiles(files: readonly File[]): Promise<void>
 /** Prepares a data set as soon as all its files are there. */
 async function prepareIdxFiles(datasetName: string, files: readonly File[]): Promise<void> {
   // A file that is dropped again replaces its earlier copy, which may have been invalid.
-  const names = files.map(({ name }) => toOfficialIdxName(name))
+  const officialNames = files.map(({ name }) => toOfficialIdxName(name))
   const collectedFiles = [
     ...(pendingIdxFiles.get(datasetName) ?? []).filter(
-      ({ name }) => !names.includes(toOfficialIdxName(name)),
+      ({ name }) => !officialNames.includes(toOfficialIdxName(name)),
     ),
     ...files,
   ]

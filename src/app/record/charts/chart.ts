@@ -74,7 +74,10 @@ export interface Chart
   summaryChartName?: string
   /** the x axis of this chart, regardless of the user's choice */
   fixedAxis?: XAxis
-  /** the kind of new metric events after which the chart is redrawn */
+  /**
+   * The kind of new metric events after which the chart is redrawn. Sketches are small random
+   * projections of the workers' vectors.
+   */
   redrawsOn: 'steps' | 'evaluations' | 'sketches' | 'events'
   /** The chart marks the step from which BatchNorm uses fixed statistics. */
   marksBatchNormFreeze?: true

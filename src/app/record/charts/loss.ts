@@ -42,6 +42,8 @@ export const squaredErrorChart: Chart = {
   help: 'How wrong a worker is about the rows it trains on: half the mean squared error of the standardized target. Guessing the mean gives 0.5.',
 }
 
+const BITS_PER_NAT = bitsPerCharacter(1)
+
 /** The training loss of a language model, in bits per character. */
 export const trainingBitsChart: Chart = {
   name: 'trainingBits',
@@ -54,7 +56,7 @@ export const trainingBitsChart: Chart = {
   canSmooth: true,
   redrawsOn: 'steps',
   buildRows: (metrics, axis, smoothing) =>
-    buildStepRows(metrics, axis, smoothing, { columns: ['loss'], factor: bitsPerCharacter(1) }),
+    buildStepRows(metrics, axis, smoothing, { columns: ['loss'], factor: BITS_PER_NAT }),
   listLines: listLossLines,
   summaryKey: 'mean',
   explainEmpty: ({ config }) =>

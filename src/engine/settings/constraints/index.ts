@@ -102,11 +102,12 @@ export function applyConstraints<Merged extends MergedSettings>(
   options: CheckOptions,
 ) {
   const beforeDropping = mergeWithout(new Set())
-  const { merged, run, findings, unused } = dropUnusedSettings(
-    beforeDropping,
-    mergeWithout,
-    options,
-  )
+  const {
+    merged,
+    run,
+    findings,
+    unused: actionByUnusedPath,
+  } = dropUnusedSettings(beforeDropping, mergeWithout, options)
   const reports = findings.flatMap((finding) => reportFinding(finding, options) ?? [])
 
   // One invalid value makes other settings look unused or refused, so only the first kind of error
@@ -118,7 +119,7 @@ export function applyConstraints<Merged extends MergedSettings>(
 
   const notes = reports.flatMap(({ note }) => note ?? [])
   const conflicts = [...issues, ...reports.flatMap(({ conflict }) => conflict ?? [])]
-  return { ...merged, issues, notes, unused, conflicts }
+  return { ...merged, issues, notes, unused: actionByUnusedPath, conflicts }
 }
 
 /**
@@ -132,20 +133,22 @@ function dropUnusedSettings<Merged extends MergedSettings>(
 ) {
   const { choices, versionRules } = options
   const droppedPaths = new Set<string>()
-  const unused = new Map<string, ConstraintAction>()
+  const actionByUnusedPath = new Map<string, ConstraintAction>()
   const findings: Finding[] = []
   let merged = beforeDropping
   let run = toCheckedRun(merged, options)
   const addFinding = (path: string, action: ConstraintAction, reason: string) => {
     findings.push({ path, action, reason, run, layerValues: merged.layerValues })
-    if (action !== 'warn') unused.set(path, action)
+    if (action !== 'warn') actionByUnusedPath.set(path, action)
   }
 
   for (const constraint of [...versionRules.formerConstraints, ...constraints]) {
     if (constraint.action === 'refuse') continue
     const reason = constraint.findReason(run)
     if (!reason) continue
-    const paths = listAffectedPaths(constraint, merged).filter((path) => !unused.has(path))
+    const paths = listAffectedPaths(constraint, merged).filter(
+      (path) => !actionByUnusedPath.has(path),
+    )
     for (const path of paths) addFinding(path, constraint.action, reason)
     const pathsToDrop = paths.filter((path) => shouldDrop(constraint, path, merged, versionRules))
     if (pathsToDrop.length === 0) continue
@@ -156,10 +159,10 @@ function dropUnusedSettings<Merged extends MergedSettings>(
 
   for (const path of Object.keys(choices)) {
     const isMissingHyperparameter = settingNameByPath.has(path) && !(path in merged.values)
-    if (isMissingHyperparameter && !unused.has(path))
+    if (isMissingHyperparameter && !actionByUnusedPath.has(path))
       addFinding(path, 'dropStrictly', explainMissingHyperparameter(run, path))
   }
-  return { merged, run, findings, unused }
+  return { merged, run, findings, unused: actionByUnusedPath }
 }
 
 /** Expands a name such as `optimizer` to all its paths, and skips hyperparameters that the run lacks. */
@@ -185,8 +188,9 @@ const isLenientFrontEnd = ({ frontEnd }: CheckOptions) =>
   frontEnd === 'form' || frontEnd === 'sweep'
 
 /**
- * Implements the table of `ConstraintAction`. Programs and files may name a setting that does not
- * apply, as long as it has its default.
+ * Returns whether a setting without effect is an error rather than a note, as the table at
+ * `ConstraintAction` says. Programs and files may name a setting that does not apply, as long as it
+ * has its default.
  */
 function isError(action: ConstraintAction, options: CheckOptions, isDefault: boolean): boolean {
   if (options.frontEnd === 'flags') return action === 'dropStrictly' || action === 'drop'
@@ -201,6 +205,7 @@ function reportFinding(
   const { choices, directChoices, file } = options
   const valueChosenInFile = file?.origins[path] === 'user' ? layerValues[path] : undefined
   const value = choices[path] ?? valueChosenInFile
+  // The off value is the one that turns a setting's feature off. Choosing it is never worth a note.
   const offValue = findOffValue(path)
   if (value === undefined || value === offValue) return null
 
@@ -239,7 +244,7 @@ function explainMissingHyperparameter(run: CheckedRun, path: string): string {
  */
 const MAX_REPORTED_UNKNOWN_NAMES = 10
 
-/** Returns issues for an unknown recipe and for unknown settings. */
+/** Returns issues for an unknown recipe and for unknown settings. `usual` is the default recipe. */
 function findUnknownNames({ recipe = 'usual', ...choices }: SettingValues): ConfigIssue[] {
   const unknownPaths = Object.keys(choices).filter((path) => !isChoosablePath(path))
   const issues = unknownPaths.slice(0, MAX_REPORTED_UNKNOWN_NAMES).map((path) => ({

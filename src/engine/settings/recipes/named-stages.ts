@@ -50,7 +50,10 @@ export function suggestRecipeChoices(input: StageInput): StageLayers {
   return [createRecipeLayer({ ...recipeChoices, ...withoutDataset })]
 }
 
-/** Spreads the recipe's evaluations over the run, so it must follow the stages that set its length. */
+/**
+ * Spreads the recipe's evaluations over the run. This stage must follow those that set the run's
+ * length.
+ */
 export function suggestRecipeEvaluations(input: StageInput): StageLayers {
   const { run, choices, versionRules } = input
   const { evaluationCount } = findNamedRecipe(input)

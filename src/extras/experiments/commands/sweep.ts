@@ -33,6 +33,7 @@ import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.
 import { attachUserData } from './sweep/user-data.ts'
 import { computeQueuedRuns } from './sweep/work.ts'
 
+/** Why a sweep on the user's own data cannot use a shared queue. */
 export const WHY_NO_QUEUE = 'other machines would need the data, which does not leave this one'
 
 interface SweepFlags extends MachineFlags {
@@ -76,6 +77,7 @@ export function sweepCommand(): Command {
     .addCommand(figureCommand())
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
     const sweepFile = await readSweepFile(file)
+    // Only a sweep on the user's own data has a `source`.
     if (sweepFile.source && flags.queue !== undefined)
       throw new ConfigError([
         {
@@ -100,6 +102,7 @@ export function sweepCommand(): Command {
         signal: createInterruptSignal(),
       })
       process.stdout.write(`${formatSweepTable(table)}\n`)
+      // 130 is the exit code of a process that Ctrl+C has ended.
       if (status === 'stopped') process.exitCode = 130
     }
   })
@@ -152,7 +155,7 @@ function figureCommand(): Command {
         Object.keys(figureWidths),
       ),
     )
-    .action(async (folder: string, { out, x, width }: FigureFlags) => {
+    .action(async (folder: string, { out, x: xAxisName, width }: FigureFlags) => {
       const isPdf = /\.pdf$/i.test(out)
       if (!isPdf && !/\.svg$/i.test(out))
         throw new ConfigError([
@@ -166,18 +169,21 @@ function figureCommand(): Command {
         throw new ResultsError(
           `got ${quoteValue(folder)}, which contains several sweeps; expected the folder of one`,
         )
-      const methods = listReportedMethods(sweep)
-      if (methods.length === 0)
+      const reportedRows = listReportedMethods(sweep)
+      if (reportedRows.length === 0)
         throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
-      const { figure, caption, note } = buildMethodFigure(methods.slice(0, MAX_FIGURE_LINES), x)
+      const { figure, caption, note } = buildMethodFigure(
+        reportedRows.slice(0, MAX_FIGURE_LINES),
+        xAxisName,
+      )
       const drawing = drawFigure(figure, figureWidths[width])
       await writeFileAtomically(
         out,
         isPdf ? renderPdf(drawing, await loadFont()) : renderSvg(drawing),
       )
-      if (methods.length > MAX_FIGURE_LINES)
+      if (reportedRows.length > MAX_FIGURE_LINES)
         process.stderr.write(
-          `drawn are the first ${MAX_FIGURE_LINES} of ${methods.length} rows; more lines could not be told apart\n`,
+          `drawn are the first ${MAX_FIGURE_LINES} of ${reportedRows.length} rows; more lines could not be told apart\n`,
         )
       if (note) process.stderr.write(`${note}\n`)
       process.stderr.write(`${out} has the figure. Its caption:\n`)
@@ -202,18 +208,18 @@ function workCommand(): Command {
     async ({
       queue: url,
       scratch = path.join(tmpdir(), `tabswarm-${process.pid}`),
-      idle,
+      idle: maxIdleMinutes,
       threads,
       parallel = threads,
-      lease,
+      lease: leaseSeconds,
     }: WorkFlags) => {
       await makeResultsFolder(scratch)
       const signal = createInterruptSignal()
       const database = await openServer(url)
-      const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: false })
+      const queue = await SweepQueue.open(database, { threads, leaseSeconds, alone: false })
       process.stderr.write(`ready for runs, on ${threads} threads\n`)
       let lastBusyMs = performance.now()
-      const isIdleTooLong = () => performance.now() - lastBusyMs >= 60_000 * idle
+      const isIdleTooLong = () => performance.now() - lastBusyMs >= 60_000 * maxIdleMinutes
       const onBusy = () => {
         lastBusyMs = performance.now()
       }

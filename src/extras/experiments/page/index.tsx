@@ -10,7 +10,12 @@ import { pageTexts } from '../../../app/api/base.ts'
 import { RunAction } from '../../../app/api/dashboard.ts'
 import type { PageExtra } from '../../../app/api/lab.ts'
 import { pastRunTexts } from '../../../app/api/lab.ts'
-import { openSweepFile, useComparison, varyRun, watchComparison } from './compare/store.ts'
+import {
+  openSweepFile,
+  startComparisonFromRun,
+  useComparison,
+  watchComparison,
+} from './compare/store.ts'
 import { askForRecord, useRecord } from './leaderboard/shown-record.ts'
 
 const menuTexts = {
@@ -41,7 +46,7 @@ export const experimentsPage: PageExtra = {
       Content: ({ run }) => (
         <RunAction
           label={pastRunTexts.storedRuns.compareVariants(run.name)}
-          onClick={() => varyRun(run)}
+          onClick={() => startComparisonFromRun(run)}
         >
           <GitCompareArrowsIcon size={15} />
         </RunAction>

@@ -83,7 +83,7 @@ export async function benchEngines(
   host: BenchHost,
   reportProgress: (line: string) => void,
 ): Promise<EngineResult> {
-  const { models, engines, batch, seconds } = options
+  const { models, engines, batch: batchSize, seconds } = options
   const result: EngineResult = { adapter: null, rows: [], failures: [] }
   for (const model of models) {
     const timingsByEngine = new Map<EngineName, EngineTimings>()
@@ -93,21 +93,21 @@ export async function benchEngines(
         reportProgress(`${model}: starting ${engine}`)
         return host.open()
       },
-      async prepare({ port }, engine) {
+      async prepare({ port: enginePort }, engine) {
         const timings = {
           engine,
-          firstStep: await port.open(engine, model, batch),
-          warmUp: await port.train(WARM_UP_SECONDS),
+          firstStep: await enginePort.open(engine, model, batchSize),
+          warmUp: await enginePort.train(WARM_UP_SECONDS),
           rounds: [],
         }
         const [baseline] = timingsByEngine.values()
         if (baseline) checkLosses(timings, baseline)
         timingsByEngine.set(engine, timings)
       },
-      async measure({ port }, engine, round) {
+      async measure({ port: enginePort }, engine, round) {
         if (round > reportedRound) reportProgress(`${model}: round ${round} of ${BENCH_ROUNDS}`)
         reportedRound = round
-        timingsByEngine.get(engine)?.rounds.push(await port.train(seconds / BENCH_ROUNDS))
+        timingsByEngine.get(engine)?.rounds.push(await enginePort.train(seconds / BENCH_ROUNDS))
       },
       close: ({ close }) => close(),
       onFailure(engine, reason) {
@@ -121,7 +121,11 @@ export async function benchEngines(
     for await (const _ of turns);
     const [baseline] = timingsByEngine.values()
     for (const timings of timingsByEngine.values())
-      result.rows.push({ model, batch, ...summarizeTimings(timings, baseline, batch) })
+      result.rows.push({
+        model,
+        batch: batchSize,
+        ...summarizeTimings(timings, baseline, batchSize),
+      })
     result.adapter ??=
       [...timingsByEngine.values()].find(({ firstStep }) => firstStep.adapter)?.firstStep.adapter ??
       null
@@ -133,23 +137,27 @@ export async function benchEngines(
 
 /** @throws Error if the losses of the first two steps differ from those of another engine */
 function checkLosses(timings: EngineTimings, baseline: EngineTimings): void {
-  const [losses, expected] = [timings, baseline].map(({ firstStep, warmUp }) => [
+  const [losses, expectedLosses] = [timings, baseline].map(({ firstStep, warmUp }) => [
     firstStep.loss,
     warmUp.loss,
   ])
   // Written with `every` and `<=`, so that NaN fails too.
-  if (!losses.every((loss, i) => Math.abs(loss - expected[i]) <= LOSS_TOLERANCE * expected[i]))
+  if (
+    !losses.every(
+      (loss, i) => Math.abs(loss - expectedLosses[i]) <= LOSS_TOLERANCE * expectedLosses[i],
+    )
+  )
     throw new Error(
-      `the losses of its first two steps are ${losses.join(' and ')}; on ${baseline.engine} they are ${expected.join(' and ')}`,
+      `the losses of its first two steps are ${losses.join(' and ')}; on ${baseline.engine} they are ${expectedLosses.join(' and ')}`,
     )
 }
 
 function summarizeTimings(
   { engine, firstStep, warmUp, rounds }: EngineTimings,
   baseline: EngineTimings,
-  batch: number,
+  batchSize: number,
 ): Omit<EngineRow, 'model' | 'batch'> {
-  const computeImagesPerSecond = ({ steps, ms }: TimedTraining) => (steps * batch) / (ms / 1000)
+  const computeImagesPerSecond = ({ steps, ms }: TimedTraining) => (steps * batchSize) / (ms / 1000)
   const steps = sum(rounds.map((round) => round.steps))
   const { gpuBytes } = rounds[rounds.length - 1]
   const usesGpu = isOnGpu(getEngineBackend(engine))

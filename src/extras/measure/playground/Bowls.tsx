@@ -37,8 +37,16 @@ interface Props {
   onMove(rank: number, target: PlanePoint): void
 }
 
-/** Shows the workers' paths, and their gradients and update directions at the chosen step. */
-export function Bowls({ bowls, run: { title, steps, paths, distance }, step, onMove }: Props) {
+/**
+ * Shows the workers' paths, and their gradients and update directions at the chosen step. A path
+ * has two points for each step: before and after its communication round.
+ */
+export function Bowls({
+  bowls,
+  run: { title, steps, paths, distance: finalDistance },
+  step,
+  onMove,
+}: Props) {
   const currentWorkers = steps[step - 1]
   const disagreement = measureDisagreement(currentWorkers)
   const isAtRest = currentWorkers.every(
@@ -51,7 +59,9 @@ export function Bowls({ bowls, run: { title, steps, paths, distance }, step, onM
       className="bowls"
       legend={
         <strong>
-          {distance === null ? 'diverges' : `ends ${distance.toFixed(2)} from the optimum`}
+          {finalDistance === null
+            ? 'diverges'
+            : `ends ${finalDistance.toFixed(2)} from the optimum`}
         </strong>
       }
     >
@@ -101,7 +111,7 @@ export function Bowls({ bowls, run: { title, steps, paths, distance }, step, onM
   )
 }
 
-const offsetsByKey: Record<string, PlanePoint> = {
+const offsetsByArrowKey: Record<string, PlanePoint> = {
   ArrowLeft: [-0.5, 0],
   ArrowRight: [0.5, 0],
   ArrowUp: [0, -0.5],
@@ -133,18 +143,18 @@ function Bowl({
     onMove([x / PIXELS_PER_UNIT, y / PIXELS_PER_UNIT])
   }
   const handleKeyDown = (event: KeyboardEvent) => {
-    const offset = offsetsByKey[event.key]
+    const offset = offsetsByArrowKey[event.key]
     if (!offset) return
     event.preventDefault()
     onMove([minimum[0] + offset[0], minimum[1] + offset[1]])
   }
   return (
     <g className="bowl" color={getWorkerColor(rank)} transform={`translate(${toPixels(minimum)})`}>
-      {[0.7, 1.3, 1.9].map((size) => (
+      {[0.7, 1.3, 1.9].map((contourRadius) => (
         <ellipse
-          key={size}
-          rx={(PIXELS_PER_UNIT * size) / Math.sqrt(curvature[0])}
-          ry={(PIXELS_PER_UNIT * size) / Math.sqrt(curvature[1])}
+          key={contourRadius}
+          rx={(PIXELS_PER_UNIT * contourRadius) / Math.sqrt(curvature[0])}
+          ry={(PIXELS_PER_UNIT * contourRadius) / Math.sqrt(curvature[1])}
         />
       ))}
       <circle

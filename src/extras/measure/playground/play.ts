@@ -75,6 +75,7 @@ function projectToPlane(values: Float32Array): Float32Array {
 }
 
 const defaultConfig = parseRunConfig({})
+/** A run that ends at least this far from the optimum counts as diverged. */
 const DIVERGED_DISTANCE = 50
 
 export async function runPlaygroundAlgorithm(
@@ -83,15 +84,16 @@ export async function runPlaygroundAlgorithm(
 ): Promise<PlaygroundRun> {
   const bowls = createBowlProblem(scene)
   const { effectiveLearningRate } = playgroundPresets[scene.show]
-  const keptEntries = PLAYGROUND_DIMENSION - scene.dropped
+  const keptEntryCount = PLAYGROUND_DIMENSION - scene.dropped
   const compressUpdates =
-    keptEntries < PLAYGROUND_DIMENSION && findAlgorithm({ id })?.compressible !== undefined
-  // The ratio sets the consensus step size of compressed gossip.
+    keptEntryCount < PLAYGROUND_DIMENSION && findAlgorithm({ id })?.compressible !== undefined
+  // The compressor's `ratio` is needed here, because it sets the consensus step size of compressed
+  // gossip.
   const definition = getAlgorithmWithCompression({
     ...defaultConfig,
     algorithm: { id },
     compressUpdates,
-    compressor: { id: 'top-k', ratio: keptEntries / PLAYGROUND_DIMENSION },
+    compressor: { id: 'top-k', ratio: keptEntryCount / PLAYGROUND_DIMENSION },
   })
   const steps: WorkerSketches[][] = Array.from({ length: PLAYGROUND_STEPS }, () => [])
   const paths = bowls.minimizer.map((): PlanePoint[] => [[bowls.start[0], bowls.start[1]]])
@@ -127,11 +129,11 @@ export async function runPlaygroundAlgorithm(
       },
       definition: {
         ...definition,
-        create: (...parts) => withRecording(definition.create(...parts)),
+        create: (...createArguments) => withRecording(definition.create(...createArguments)),
       },
       hyperparameters: definition.hyperparameters.strict().parse(hyperparameters),
-      compressor: exactTopK(keptEntries),
-      resetCompressor: exactTopK(keptEntries),
+      compressor: exactTopK(keptEntryCount),
+      resetCompressor: exactTopK(keptEntryCount),
       matrices: [mixingMatrix(scene.topology, paths.length)],
       exchange: { aggregation: 'server' },
       learningRate: steps.map(() => effectiveLearningRate * (1 - scene.momentum)),

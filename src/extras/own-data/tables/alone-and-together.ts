@@ -63,15 +63,15 @@ export async function compareAloneAndTogether(
   const scores: Scores[] = []
   const heldOutTables = tables.map((table) => selectHeldOutRows(table, layout, config))
   for (const [i, heldOutTable] of heldOutTables.entries()) {
-    let alone: TableScore | null = null
+    let aloneScore: TableScore | null = null
     if (config.workers > 1) {
       const weights = await trainAlone(config, tables[i], layout)
-      alone = await scoreTableModel({ ...trainedModel, weights }, heldOutTable)
+      aloneScore = await scoreTableModel({ ...trainedModel, weights }, heldOutTable)
     }
     scores.push({
       guessing: scoreBaseline(layout, heldOutTable),
       together: await scoreTableModel(trainedModel, heldOutTable),
-      alone,
+      alone: aloneScore,
     })
   }
   const poolScores = (kind: keyof Scores): TableScore => {
@@ -97,12 +97,16 @@ export async function compareAloneAndTogether(
 
 type Scores = Record<'guessing' | 'together', TableScore> & { alone: TableScore | null }
 
-const toComparison = ({ guessing, together, alone }: Scores): Comparison => ({
-  rows: together.byRow.length,
-  guessing: guessing.value,
-  together: together.value,
-  alone: alone?.value ?? null,
-  isSignificant: alone !== null && isSignificantDifference(alone, together),
+const toComparison = ({
+  guessing: baselineScore,
+  together: togetherScore,
+  alone: aloneScore,
+}: Scores): Comparison => ({
+  rows: togetherScore.byRow.length,
+  guessing: baselineScore.value,
+  together: togetherScore.value,
+  alone: aloneScore?.value ?? null,
+  isSignificant: aloneScore !== null && isSignificantDifference(aloneScore, togetherScore),
 })
 
 /**

@@ -1,5 +1,7 @@
 /*
- * Formats the results of a claim's comparisons and speedups as text.
+ * Formats the results of the experiments on a paper's claim as text. A comparison is a difference
+ * of accuracies in percentage points: the sum of `plus` minus the sum of `minus`. A speedup
+ * compares the steps that one and several workers need to reach a target loss.
  */
 
 import { sum } from '../../../../engine/index.ts'
@@ -15,8 +17,8 @@ export const computePublishedDifference = ({ plus, minus }: NonNullable<Comparis
 /** The published difference: `+4.6 (86.51 - 81.93, Table 2)` */
 export function formatPublishedDifference({ published }: Comparison): string {
   if (!published) return '-'
-  const { plus, minus, place } = published
-  return `${formatSigned(computePublishedDifference(published))} (${plus.join(' + ')} - ${minus.join(' - ')}, ${place})`
+  const { plus, minus, place: placeInPaper } = published
+  return `${formatSigned(computePublishedDifference(published))} (${plus.join(' + ')} - ${minus.join(' - ')}, ${placeInPaper})`
 }
 
 /**
@@ -45,21 +47,26 @@ export function describeComparison(result: ComparisonResult, claim?: ClaimOrigin
 }
 
 /** A speedup with its confidence interval: `5.9 [5.1, 6.8]` */
-export function formatSpeedup({ speedup, misses }: MeasuredSpeedup): string {
+export function formatSpeedup({ speedup, misses: seedsMissingTarget }: MeasuredSpeedup): string {
   if (!speedup) return 'no runs yet'
   const { mean, interval } = speedup
-  if (misses > 0) return `below ${mean.toFixed(1)}`
-  const ends = interval?.map((end) => end.toFixed(1))
-  return `${mean.toFixed(1)}${ends ? ` [${ends.join(', ')}]` : ''}`
+  if (seedsMissingTarget > 0) return `below ${mean.toFixed(1)}`
+  const formattedBounds = interval?.map((end) => end.toFixed(1))
+  return `${mean.toFixed(1)}${formattedBounds ? ` [${formattedBounds.join(', ')}]` : ''}`
 }
 
-export function nameSpeedupTest({ model, series, workers, interval }: SpeedupTest): string {
-  const exchanges = interval === 1 ? 'every step' : `every ${interval} steps`
+export function nameSpeedupTest({
+  model,
+  series,
+  workers,
+  interval: stepsPerExchange,
+}: SpeedupTest): string {
+  const exchanges = stepsPerExchange === 1 ? 'every step' : `every ${stepsPerExchange} steps`
   return `${model}, ${series}, ${workers} workers that exchange ${exchanges}`
 }
 
 export function describeSpeedup(measuredSpeedup: MeasuredSpeedup): string {
-  const { test, verdict, seeds, misses } = measuredSpeedup
-  const missesText = misses > 0 ? `; ${misses} did not reach it` : ''
+  const { test, verdict, seeds, misses: seedsMissingTarget } = measuredSpeedup
+  const missesText = seedsMissingTarget > 0 ? `; ${seedsMissingTarget} did not reach it` : ''
   return `${nameSpeedupTest(test)}: ${verdict}. Speedup to a loss of ${test.targetLoss} over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatSpeedup(measuredSpeedup)}${missesText}`
 }

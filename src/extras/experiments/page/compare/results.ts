@@ -60,6 +60,7 @@ async function readOutcome(run: ArchivedRun): Promise<Outcome> {
     }
   return {
     results,
+    /** `seats` has an entry for each worker of the run. */
     isDisturbed: !run.simulated && (run.seats.some(({ lost }) => lost) || metrics.workersChanged),
   }
 }
@@ -71,8 +72,8 @@ async function readOutcome(run: ArchivedRun): Promise<Outcome> {
 const hasResult = (run: ArchivedRun) => (run.end === 'finished' || hasDiverged(run)) && !run.from
 
 /**
- * Tells whether a run of the plan is simulated. Even in a comparison in tabs, runs with another
- * number of workers are.
+ * Returns whether a run of the plan is simulated. Even if the comparison trains in real tabs, a run
+ * is simulated if its number of workers differs from the plan's number of tabs.
  */
 export const isSimulatedIn = (
   plan: SweepPlan,
@@ -83,8 +84,8 @@ export const isSimulatedIn = (
 export type StoredRecord = RunRecord & { run: ArchivedRun }
 
 /**
- * The newest undisturbed result of each run that a plan may need. Times in tabs and in the
- * simulator are never mixed.
+ * Finds the newest undisturbed result of each run that a plan may need. Results from real tabs and
+ * from the simulator are never mixed, so that their times are comparable.
  */
 export async function findStoredRecords(
   plan: SweepPlan,
@@ -129,8 +130,8 @@ export function buildPlanCurves(
 }
 
 /**
- * Like the charts and the list of runs, a comparison counts the bytes of one worker. With clients,
- * it counts what all would send to a server.
+ * Converts the curves to the bytes of one worker, as the charts and the list of runs count them.
+ * Curves with client sampling keep the bytes that all clients would send to a server.
  */
 function toBytesPerWorker(curves: SweepCurve[]): SweepCurve[] {
   if (curves.some(({ method: { config } }) => config && usesClientSampling(config))) return curves
@@ -176,7 +177,10 @@ export function useChartColors(curves: readonly SweepCurve[]): readonly SweepCur
 export async function buildManualRunCurves(
   storedRuns: readonly ArchivedRun[],
 ): Promise<SweepCurve[]> {
-  const groups = new Map<string, Map<number, StoredRecord & { isDisturbed: boolean }>>()
+  const recordsByGroupAndSeed = new Map<
+    string,
+    Map<number, StoredRecord & { isDisturbed: boolean }>
+  >()
   const oldestFirst = storedRuns.filter(hasResult).toReversed()
   for (const [i, outcome] of (await Promise.all(oldestFirst.map(loadOutcome))).entries()) {
     const run = oldestFirst[i]
@@ -184,7 +188,7 @@ export async function buildManualRunCurves(
     const { id: key, config, simulated } = run
     const { isDisturbed } = outcome
     // Runs on the user's own data are never grouped, since the data may have changed in between.
-    const group =
+    const groupKey =
       isDisturbed || findUserData(config)
         ? key
         : `${computeRunKey({ ...config, seed: 0 })} ${simulated}`
@@ -197,9 +201,12 @@ export async function buildManualRunCurves(
       run,
       isDisturbed,
     } as const
-    groups.set(group, (groups.get(group) ?? new Map()).set(config.seed, record))
+    recordsByGroupAndSeed.set(
+      groupKey,
+      (recordsByGroupAndSeed.get(groupKey) ?? new Map()).set(config.seed, record),
+    )
   }
-  const rows = [...groups.values()].map((bySeed) => [...bySeed.values()])
+  const rows = [...recordsByGroupAndSeed.values()].map((bySeed) => [...bySeed.values()])
   const configs = rows.map(([{ run }]) => ({ ...run.config, seed: 0 }))
   const names = nameRuns(
     rows.map(([{ run, isDisturbed }], i) => ({
@@ -208,25 +215,25 @@ export async function buildManualRunCurves(
       workersChanged: isDisturbed,
     })),
   )
-  const fields = listDifferingFields(configs).filter(
+  const differingFields = listDifferingFields(configs).filter(
     ({ values }) => new Set(values.filter(Boolean)).size > 1,
   )
   const curves = rows.map((records, rowIndex) => {
     const [{ run }] = records
     const runs = records.map((record) => ({ ...record, config: record.run.config }))
     const settings = Object.fromEntries(
-      fields.map(({ label, values }) => [label, values[rowIndex] ?? '–']),
+      differingFields.map(({ label, values }) => [label, values[rowIndex] ?? '–']),
     )
     const [row] = buildSweepTable(
       { rows: [{ settings, candidates: [{ tuned: {}, trial: runs[0], runs }] }] },
       new Map(records.map((record) => [record.key, record])),
     )
-    const finished = records.filter(({ status }) => status === 'finished')
+    const finishedRecords = records.filter(({ status }) => status === 'finished')
     return {
       rank: rowIndex,
       row,
-      method: { name: names[rowIndex], config: run.config, runs: finished },
-      points: averageOverSeeds(finished),
+      method: { name: names[rowIndex], config: run.config, runs: finishedRecords },
+      points: averageOverSeeds(finishedRecords),
     }
   })
   return toBytesPerWorker(curves)

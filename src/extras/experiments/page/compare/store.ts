@@ -1,6 +1,7 @@
 /*
- * The state of this tab's comparison. A comparison is defined by the text of a sweep file. Its
- * results are not stored here, but among the browser's stored runs.
+ * The state of this tab's comparison. A comparison is defined by the text of a sweep file, which
+ * describes a table of experiments. Its results are not stored here, but among the browser's stored
+ * runs.
  */
 
 import { z } from 'zod'
@@ -19,12 +20,12 @@ import { decodeText, getErrorMessage } from '../../../../engine/index.ts'
 import { comparisonTexts } from './texts.ts'
 
 const comparisonSchema = z.object({
-  /** the file of the sweep */
+  /** the text of the sweep file */
   text: z.string(),
   simulated: z.boolean(),
-  /** its missing runs are being trained, and will be after a reload */
+  /** whether the comparison's missing runs are being trained; that continues after a reload */
   isRunning: z.boolean(),
-  /** the results that came with its link */
+  /** the encoded results that came with the comparison's link */
   reported: z.string().optional(),
 })
 export type Comparison = z.output<typeof comparisonSchema>
@@ -63,7 +64,7 @@ export function closeComparison(): void {
 }
 
 /** Opens the form for a new comparison, with the settings of a stored run. */
-export function varyRun(run: StoredRun): void {
+export function startComparisonFromRun(run: StoredRun): void {
   if (useComparison.getState().comparison?.isRunning)
     return void addToLog('warning', comparisonTexts.busy)
   closeComparison()
@@ -71,10 +72,12 @@ export function varyRun(run: StoredRun): void {
   showView('compare')
 }
 
-/** The sweep is in the fragment, which no server gets to see. */
+/**
+ * Returns a link to a comparison. The sweep is in the URL's fragment, which no server gets to see.
+ */
 export function buildComparisonLink({
-  text,
-  reported,
+  text: sweepText,
+  reported: encodedResults,
 }: Pick<Comparison, 'text' | 'reported'>): string {
   const url = writeUrl(new URL(location.href), {
     draft: {},
@@ -84,17 +87,18 @@ export function buildComparisonLink({
     secret: '',
   })
   url.hash = new URLSearchParams({
-    [SWEEP_PARAMETER]: text,
-    ...(reported && { [RESULTS_PARAMETER]: reported }),
+    [SWEEP_PARAMETER]: sweepText,
+    ...(encodedResults && { [RESULTS_PARAMETER]: encodedResults }),
   }).toString()
   return url.href
 }
 
 /** Shows a sweep from a link or a file. Nothing is trained until somebody asks for it. */
-function openSweep(text: string, reported?: string): void {
+function openSweep(sweepText: string, encodedResults?: string): void {
   const { comparison } = useComparison.getState()
   if (comparison?.isRunning) addToLog('warning', comparisonTexts.busy)
-  else setComparison({ text, simulated: true, isRunning: false, reported })
+  else
+    setComparison({ text: sweepText, simulated: true, isRunning: false, reported: encodedResults })
   useLab.setState({ screen: 'dashboard', view: 'compare' })
 }
 
@@ -110,25 +114,29 @@ export async function openSweepFile(file: File): Promise<void> {
   }
 }
 
-/** Brings back the comparison of a reloaded tab, and opens those of links. */
+/**
+ * Restores the comparison of a reloaded tab, and opens the comparison in the page's URL whenever
+ * there is one.
+ */
 export function watchComparison(): void {
-  const stored =
+  const storedComparison =
     comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(STORAGE_KEY) ?? 'null')).data ?? null
-  useComparison.setState({ comparison: stored })
-  if (stored?.isRunning || stored?.reported) showView('compare')
+  useComparison.setState({ comparison: storedComparison })
+  if (storedComparison?.isRunning || storedComparison?.reported) showView('compare')
   const openLink = () => {
     const url = new URL(location.href)
     const fragment = new URLSearchParams(url.hash.slice(1))
-    const text = fragment.get(SWEEP_PARAMETER)
-    if (text === null) return
-    // Punctuation after a link often becomes part of it. The code itself is base64url.
-    const reported = fragment.get(RESULTS_PARAMETER)?.replace(/[^\w-]{1,10}$/, '')
+    const sweepText = fragment.get(SWEEP_PARAMETER)
+    if (sweepText === null) return
+    // Punctuation after a link often becomes part of it. It can be stripped, because the results
+    // are encoded in base64url.
+    const encodedResults = fragment.get(RESULTS_PARAMETER)?.replace(/[^\w-]{1,10}$/, '')
     // The link's parameters are removed, so that a reload does not replace a comparison that was
     // begun later.
     for (const name of [SWEEP_PARAMETER, RESULTS_PARAMETER]) fragment.delete(name)
     url.hash = fragment.toString()
     history.replaceState(history.state, '', url)
-    openSweep(text, reported)
+    openSweep(sweepText, encodedResults)
   }
   window.addEventListener('pagehide', () => {
     isClosing = true

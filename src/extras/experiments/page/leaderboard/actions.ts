@@ -20,8 +20,8 @@ const hashDatasetInThread = (dataset: string) =>
   )
 
 /** Downloads the record of a run. Rejects with a message for the user. */
-export async function saveRecord(run: RecordInProgress, by: string): Promise<void> {
-  const unhashedRecord = createRecord(run, { by, dataSha256: null })
+export async function saveRecord(run: RecordInProgress, authorName: string): Promise<void> {
+  const unhashedRecord = createRecord(run, { by: authorName, dataSha256: null })
   const text = formatRecord({
     ...unhashedRecord,
     dataSha256: await hashDatasetInThread(unhashedRecord.config.dataset),
@@ -40,8 +40,8 @@ export async function checkRecord(
   backend = record.config.backend,
 ): Promise<void> {
   const isShown = () => {
-    const { shown } = useRecord.getState()
-    return shown?.kind === 'opened' && shown.record === record
+    const { shown: shownRecord } = useRecord.getState()
+    return shownRecord?.kind === 'opened' && shownRecord.record === record
   }
   const showCheckState = (check: OpenedRecord['check']) =>
     isShown() && useRecord.setState({ shown: { kind: 'opened', record, check } })
@@ -70,15 +70,15 @@ export async function checkRecord(
 
 /** Resolves with the summary of the run that has just begun, or with null if it does not finish. */
 function waitForRunSummary(): Promise<RunSummary | null> {
-  const id = useLab.getState().run?.id
+  const runId = useLab.getState().run?.id
   return new Promise((resolve) => {
     const unsubscribe = useLab.subscribe((state) => {
       // While a recording is replayed on screen, the live run is kept in `previousView`.
       const { run, metrics } = state.replay?.previousView ?? state
       const isUnderWay: boolean = isActive(run)
-      if (run?.id === id && isUnderWay) return
+      if (run?.id === runId && isUnderWay) return
       unsubscribe()
-      if (!run || run.id !== id || run.phase !== 'finished') return resolve(null)
+      if (!run || run.id !== runId || run.phase !== 'finished') return resolve(null)
       const backends = run.workers.map(() => run.simulation?.backend ?? null)
       resolve(
         summarizeRun(

@@ -4,6 +4,7 @@ import { decodeText, getErrorMessage } from '../../../../engine/index.ts'
 import { FOLLOWED_SWEEP, readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { texts } from './texts.ts'
 
+/** The summary of a sweep (a table of experiments), and when its file was written. */
 interface OpenedSweep {
   summary: SweepSummary
   writtenMs: number
@@ -15,8 +16,11 @@ interface OpenedSweep {
  */
 const STORAGE_KEY = 'tabswarm-sweep'
 
-/** `lab sweep show` opens the page with this parameter. */
-const isFollowing = new URLSearchParams(location.search).has('follow')
+/**
+ * Whether the page polls the server for a sweep that may still be running. `lab sweep show` opens
+ * the page with this parameter.
+ */
+const isFollowingLiveSweep = new URLSearchParams(location.search).has('follow')
 /** Time between two requests, equal to that between two updates of the file. */
 const POLL_INTERVAL_MS = 5_000
 
@@ -40,18 +44,18 @@ function restoreSweep(): OpenedSweep | null {
  * the last file was rejected.
  */
 export function useSweepFile() {
-  const [openedSweep, setOpenedSweep] = useState(isFollowing ? null : restoreSweep)
+  const [openedSweep, setOpenedSweep] = useState(isFollowingLiveSweep ? null : restoreSweep)
   const [problem, setProblem] = useState<string | null>(null)
   // The initializer of `useState` creates these functions once, so that the effects below do not
   // run again.
   const [{ open, drop: handleDrop, pollServer }] = useState(() => {
-    let shownVersion: string | null = null
+    let shownEtag: string | null = null
     /** Loads the sweep that `lab sweep show` serves, if it has changed. */
     const pollServer = async () => {
       try {
         const response = await fetch(FOLLOWED_SWEEP, { cache: 'no-cache' })
-        const version = response.headers.get('etag')
-        if (response.ok && version === shownVersion) return
+        const etag = response.headers.get('etag')
+        if (response.ok && etag === shownEtag) return
         if (!response.ok) throw new Error(texts.notYet)
         setOpenedSweep(
           parseSweep(
@@ -60,7 +64,7 @@ export function useSweepFile() {
           ),
         )
         setProblem(null)
-        shownVersion = version
+        shownEtag = etag
       } catch (error) {
         setProblem(getErrorMessage(error))
       }
@@ -92,14 +96,14 @@ export function useSweepFile() {
     return { open, drop: handleDrop, pollServer }
   })
   useEffect(() => {
-    const listening = new AbortController()
-    const { signal } = listening
+    const listenerAbort = new AbortController()
+    const { signal } = listenerAbort
     window.addEventListener('dragover', (event) => event.preventDefault(), { signal })
     window.addEventListener('drop', handleDrop, { signal })
-    return () => listening.abort()
+    return () => listenerAbort.abort()
   }, [handleDrop])
   useEffect(() => {
-    if (!isFollowing) return
+    if (!isFollowingLiveSweep) return
     void pollServer()
     const timer = setInterval(() => void pollServer(), POLL_INTERVAL_MS)
     return () => clearInterval(timer)

@@ -65,14 +65,14 @@ export function summarizeComparison(shownCurves: ShownCurve[]): string {
   const divergedCurve = shownCurves.find(({ curve }) => curve.diverged)
   if (divergedCurve)
     return `${quadraticMethods[divergedCurve.curve.method].title} diverges: try a smaller learning rate or less momentum.`
-  const gmc = shownCurves.find(({ curve }) => curve.method === 'gmc')
-  const dgc = shownCurves.find(
-    ({ curve }) => curve.method === 'dgc-no-masking' && curve.k === gmc?.curve.k,
+  const gmcCurve = shownCurves.find(({ curve }) => curve.method === 'gmc')
+  const dgcCurve = shownCurves.find(
+    ({ curve }) => curve.method === 'dgc-no-masking' && curve.k === gmcCurve?.curve.k,
   )
-  if (!gmc || !dgc) return 'Choose GMC and DGC without masking to see them side by side.'
-  const gmcDistance = computeTailDistance(gmc)
-  const dgcDistance = computeTailDistance(dgc)
-  const opening = `At k = ${gmc.curve.k} GMC settles ${formatNumber(gmcDistance)} from the optimum and DGC without masking ${formatNumber(dgcDistance)}`
+  if (!gmcCurve || !dgcCurve) return 'Choose GMC and DGC without masking to see them side by side.'
+  const gmcDistance = computeTailDistance(gmcCurve)
+  const dgcDistance = computeTailDistance(dgcCurve)
+  const opening = `At k = ${gmcCurve.curve.k} GMC settles ${formatNumber(gmcDistance)} from the optimum and DGC without masking ${formatNumber(dgcDistance)}`
   if (dgcDistance > gmcDistance * EQUALITY_FACTOR)
     return `${opening}: ${formatRatio(dgcDistance / gmcDistance)} as far.`
   return gmcDistance > dgcDistance * EQUALITY_FACTOR
@@ -83,6 +83,7 @@ export function summarizeComparison(shownCurves: ShownCurve[]): string {
 const formatRatio = (ratio: number) =>
   ratio > 1_000 ? 'more than a thousand times' : `${ratio.toFixed(ratio < 10 ? 1 : 0)} times`
 
+/** Returns the mean distance from the optimum over the last tenth of the steps. */
 const computeTailDistance = ({ curve, experiment }: ShownCurve): number =>
   computeMilestones(curve, experiment.steps).tailDistance ?? Number.NaN
 

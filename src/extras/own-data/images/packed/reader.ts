@@ -31,7 +31,7 @@ export interface PackedImages {
    * must ask in ascending order.
    */
   readImage(position: number, range: PixelRange): Pixels | Promise<Uint8Array | null>
-  /** the order of the classes, if the file has one */
+  /** the names of the classes in the file's own order, if it defines one */
   classNames?: readonly string[]
   /** sentences that tell the user how the file was understood */
   notes: string[]
@@ -86,13 +86,13 @@ export function viewArrayAsImages(
   axes: string,
 ) {
   const getAxisSize = (axis: string) => shape[axes.indexOf(axis)] ?? 1
-  const [count, height, width, channels] = [...'NHWC'].map(getAxisSize)
-  const multiply = (sizes: readonly number[]) => sizes.reduce((a, b) => a * b, 1)
+  const [imageCount, height, width, channels] = [...'NHWC'].map(getAxisSize)
+  const computeProduct = (sizes: readonly number[]) => sizes.reduce((a, b) => a * b, 1)
   if (
     shape.length !== axes.length ||
     ![1, 3, 4].includes(channels) ||
     height * width === 0 ||
-    multiply(shape) !== values.length
+    computeProduct(shape) !== values.length
   )
     throw new TextError(
       `has ${name} of the shape (${shape.join(', ')}); allowed: images with 1, 3 or 4 channels, as (${[...axes].join(', ')})`,
@@ -101,31 +101,35 @@ export function viewArrayAsImages(
     const axisIndex = axes.indexOf(axis)
     return getAxisSize(axis) === 1
       ? 0
-      : multiply(isFortranOrder ? shape.slice(0, axisIndex) : shape.slice(axisIndex + 1))
+      : computeProduct(isFortranOrder ? shape.slice(0, axisIndex) : shape.slice(axisIndex + 1))
   })
   const outputChannels = Math.max(3, channels)
   const readImage = (position: number, [black, white]: PixelRange): Pixels => {
-    const factor = 255 / (white - black)
+    const toByteScale = 255 / (white - black)
     const data = new Uint8ClampedArray(height * width * outputChannels)
     for (let y = 0, outputIndex = 0; y < height; y++)
       for (let x = 0; x < width; x++)
         for (let channel = 0; channel < outputChannels; channel++)
           data[outputIndex++] =
-            factor *
+            toByteScale *
             (values[
               position * imageStride + y * rowStride + x * columnStride + channel * channelStride
             ] -
               black)
     return { width, height, data }
   }
-  return { count, readImage, extent: measureExtent(name, values) }
+  return { count: imageCount, readImage, extent: measureExtent(name, values) }
 }
 
 /** @throws TextError unless there is a whole number or a name for each image */
-export function toLabelNames(count: number, name: string, values: ArrayLike<unknown>): string[] {
-  if (values.length !== count)
+export function toLabelNames(
+  imageCount: number,
+  name: string,
+  values: ArrayLike<unknown>,
+): string[] {
+  if (values.length !== imageCount)
     throw new TextError(
-      `has ${values.length} values in ${name} for ${count} images; allowed: one class for each`,
+      `has ${values.length} values in ${name} for ${imageCount} images; allowed: one class for each`,
     )
   return Array.from(values, (value) => {
     if (Number.isInteger(value) || typeof value === 'bigint' || typeof value === 'boolean')

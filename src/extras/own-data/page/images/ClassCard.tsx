@@ -49,11 +49,12 @@ interface Props {
 
 /** A class with its name and this tab's images of it. Files may be dropped anywhere on the card. */
 export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked }: Props) {
-  const { key, name } = taughtClass
+  const { key: classKey, name } = taughtClass
   // The shallow comparison keeps images of other classes from rendering this card again.
   const images = useOwnImages(
-    useShallow(({ pictures: images }) => images.filter((image) => image.key === key)),
+    useShallow(({ pictures: images }) => images.filter((image) => image.key === classKey)),
   )
+  // The room's host can lock the room, so that other tabs cannot change its classes.
   const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
   const [pendingReads, setPendingReads] = useState(0)
   const [isDrawing, setIsDrawing] = useState(false)
@@ -124,7 +125,7 @@ export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked
           <DrawingPad
             label={words.padLabelFor(name)}
             classNames={[name]}
-            onDone={(image) => addOwnImages(key, [image])}
+            onDone={(image) => addOwnImages(classKey, [image])}
           />
         )}
         {images.length > 0 ? (
@@ -177,7 +178,7 @@ function ClassNameField({
 
 /** A button that removes the class. It asks for confirmation if any tab has images of the class. */
 function RemoveClassButton({
-  taughtClass: { key, name },
+  taughtClass: { key: classKey, name },
   isLocked,
 }: {
   taughtClass: TaughtClass
@@ -186,8 +187,9 @@ function RemoveClassButton({
   const { removeClass } = useDataActions()
   const [isConfirming, setIsConfirming] = useState(false)
   const tabs = useLab((state) => state.room.tabs)
-  const count = tabs.reduce(
-    (sum, { pictures: images }) => sum + (images.find((other) => other.key === key)?.count ?? 0),
+  const roomImageCount = tabs.reduce(
+    (sum, { pictures: images }) =>
+      sum + (images.find((classCount) => classCount.key === classKey)?.count ?? 0),
     0,
   )
   return (
@@ -197,7 +199,7 @@ function RemoveClassButton({
         color="gray"
         disabled={isLocked}
         aria-label={words.remove(name)}
-        onClick={() => (count > 0 ? setIsConfirming(true) : removeClass(key))}
+        onClick={() => (roomImageCount > 0 ? setIsConfirming(true) : removeClass(classKey))}
       >
         <XIcon size={14} />
       </ActionIcon>
@@ -206,12 +208,12 @@ function RemoveClassButton({
         onClose={() => setIsConfirming(false)}
         title={words.removeTitle(name)}
       >
-        <p>{words.removeText(count)}</p>
+        <p>{words.removeText(roomImageCount)}</p>
         <Group gap={8} mt={16} justify="flex-end">
           <Button size="sm" variant="default" onClick={() => setIsConfirming(false)}>
             {words.keep}
           </Button>
-          <Button size="sm" color="red" onClick={() => removeClass(key)}>
+          <Button size="sm" color="red" onClick={() => removeClass(classKey)}>
             {words.removeNow}
           </Button>
         </Group>
@@ -220,12 +222,12 @@ function RemoveClassButton({
   )
 }
 
-function ClassCamera({ taughtClass: { key, name } }: { taughtClass: TaughtClass }) {
+function ClassCamera({ taughtClass: { key: classKey, name } }: { taughtClass: TaughtClass }) {
   const camera = useCamera()
   const captureFrame = () => {
     const { current: video } = camera.video
     if (video?.videoWidth)
-      addOwnImages(key, [captureImage(video, video.videoWidth, video.videoHeight)])
+      addOwnImages(classKey, [captureImage(video, video.videoWidth, video.videoHeight)])
   }
   return (
     <Camera camera={camera} label={words.cameraLabel(name)}>
@@ -304,7 +306,7 @@ function HoldButton({ onHeld, intervalMs, children }: HoldButtonProps) {
     timer.current = setInterval(() => onHeldRef.current(), intervalMs)
   }
   useEffect(() => () => clearInterval(timer.current), [])
-  const isPress = (key: string) => key === ' ' || key === 'Enter'
+  const isActivationKey = (key: string) => key === ' ' || key === 'Enter'
   return (
     <Button
       size="sm"
@@ -315,8 +317,8 @@ function HoldButton({ onHeld, intervalMs, children }: HoldButtonProps) {
       onPointerLeave={stopRepeating}
       onPointerCancel={stopRepeating}
       onBlur={stopRepeating}
-      onKeyDown={({ key }) => isPress(key) && startRepeating()}
-      onKeyUp={({ key }) => isPress(key) && stopRepeating()}
+      onKeyDown={({ key }) => isActivationKey(key) && startRepeating()}
+      onKeyUp={({ key }) => isActivationKey(key) && stopRepeating()}
       // On phones, a long press would otherwise open a menu.
       onContextMenu={(event) => event.preventDefault()}
     >

@@ -37,18 +37,19 @@ export async function matchFolderClasses(
     pictures,
     leftOut,
     sideFiles,
-    folders: givenFolders,
+    folders: givenClasses,
   }: Pick<DroppedImages, 'pictures' | 'leftOut' | 'sideFiles'> & { folders?: FolderOfClasses },
 ): Promise<FolderClasses | string> {
-  const folders =
-    givenFolders ??
+  const foundClasses =
+    givenClasses ??
     (await tryFindClasses(
       pictures.map(({ path }) => path),
       sideFiles,
     ))
-  if (typeof folders === 'string') return folders
-  if (folders.classes.length === 0) return pictures.length > 0 ? words.noFolders : words.noPictures
-  const classes = folders.classes.map(({ name, folder, positions }) => ({
+  if (typeof foundClasses === 'string') return foundClasses
+  if (foundClasses.classes.length === 0)
+    return pictures.length > 0 ? words.noFolders : words.noPictures
+  const classes = foundClasses.classes.map(({ name, folder, positions }) => ({
     key: roomClasses.find((roomClass) => foldName(roomClass.name) === foldName(name))?.key ?? null,
     name,
     folder,
@@ -63,19 +64,19 @@ export async function matchFolderClasses(
   }
   if (roomClasses.length + newClasses.length > MAX_TAUGHT_CLASSES)
     return words.tooManyClasses(roomClasses.length + newClasses.length, MAX_TAUGHT_CLASSES)
-  const unclassifiedFiles = folders.unclassifiedPositions.map(
+  const unclassifiedFiles = foundClasses.unclassifiedPositions.map(
     (position): LeftOutFile => ({
       file: pictures[position].path,
-      reason: folders.hasFolders ? 'no class' : 'no label',
+      reason: foundClasses.hasFolders ? 'no class' : 'no label',
     }),
   )
   const unusedFiles = sideFiles
-    .filter(({ file }) => !folders.labelFiles?.includes(file))
+    .filter(({ file }) => !foundClasses.labelFiles?.includes(file))
     .map(({ file }): LeftOutFile => ({ file, reason: 'no image' }))
   return {
     classes,
     leftOut: [...leftOut, ...unusedFiles, ...unclassifiedFiles],
-    notes: folders.notes ?? [],
+    notes: foundClasses.notes ?? [],
   }
 }
 

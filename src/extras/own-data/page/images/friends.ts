@@ -1,6 +1,7 @@
 /*
- * "Friends" are simulated workers with generated sketches. They join a user who is alone in a room,
- * so that nobody needs a second person to see what federated training adds.
+ * "Friends" are simulated workers with generated drawings. They join a user who is alone in a room
+ * (a group of tabs that train together), so that nobody needs a second person to see what federated
+ * training adds.
  */
 
 import type { ShownRoom, ShownTab } from '../../../../app/api/base.ts'
@@ -17,7 +18,7 @@ export type Participant = Pick<
 >
 
 interface Friend extends Participant {
-  /** name of the class that it has drawn */
+  /** the name of the class that the friend has drawn */
   className: string
 }
 
@@ -56,11 +57,11 @@ export function listSimulatedFriends({
 /** Returns the shard of each friend for a run. */
 export const buildFriendShards = (
   room: Pick<ShownRoom, 'tabs' | 'classes'>,
-  { classNames, ...format }: RunConfig,
+  { classNames, ...formatSettings }: RunConfig,
 ): Examples[] =>
   listSimulatedFriends(room).map(({ className }) => {
     const drawings = generateSketches(className, DRAWINGS_PER_FRIEND).map((image) =>
-      reshapeStoredImage(image, resolveOwnImageFormat(format).imageShape),
+      reshapeStoredImage(image, resolveOwnImageFormat(formatSettings).imageShape),
     )
     const images = new Uint8Array(drawings.length * drawings[0].length)
     drawings.forEach((drawing, i) => images.set(drawing, i * drawing.length))

@@ -103,6 +103,7 @@ export const tableTexts = {
     private: 'Differential privacy',
     privateHelp: `Noise limits what training reveals about any one row, to about ε = ${DEFAULT_EPSILON}. It costs accuracy, and does not cover averages, class sizes or test results.`,
     simulated: 'All of these are simulated in this tab.',
+    /** "Masked" means hidden by secure aggregation. */
     masked: 'Sums and models are masked: nobody sees those of a single table.',
     twoTables:
       'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
@@ -123,35 +124,38 @@ export const tableTexts = {
     verdict: (
       { alone, together }: Comparison,
       label: string,
-      isNumber: boolean,
+      isRegression: boolean,
       isSingleTable: boolean,
     ) => {
       const [aloneScore, togetherScore] = [alone ?? 0, together].map(
-        isNumber ? formatNumber : formatWholePercent,
+        isRegression ? formatNumber : formatWholePercent,
       )
       if (alone === null)
-        return isNumber
+        return isRegression
           ? `The model is off by ${togetherScore} on ${quoteName(label)}, on average.`
           : `The model gets ${quoteName(label)} right for ${togetherScore} of new rows.`
       const subject = isSingleTable ? 'Your table alone' : 'Each table alone'
-      return isNumber
+      return isRegression
         ? `${subject} is off by ${aloneScore} on ${quoteName(label)}, on average; together by ${togetherScore}.`
         : `${subject} gets ${quoteName(label)} right for ${aloneScore} of new rows; together for ${togetherScore}.`
     },
-    testDetails: ({ rows: count, guessing, alone, isSignificant }: Comparison, isNumber: boolean) =>
+    testDetails: (
+      { rows: count, guessing: baselineScore, alone, isSignificant }: Comparison,
+      isRegression: boolean,
+    ) =>
       [
         `Tested on ${formatRows(count)} that were set aside.`,
-        isNumber
-          ? `Always saying the mean is off by ${formatNumber(guessing)}.`
-          : `Always saying the commonest class is right for ${formatWholePercent(guessing)}.`,
+        isRegression
+          ? `Always saying the mean is off by ${formatNumber(baselineScore)}.`
+          : `Always saying the commonest class is right for ${formatWholePercent(baselineScore)}.`,
         ...(alone === null || isSignificant ? [] : ['A difference like this one can be chance.']),
       ].join(' '),
     pooledMetrics: 'On the test rows of all tables',
     recall: (name: string) => `Recall of ${quoteName(name)}`,
     epsilon: 'Privacy loss per row (ε)',
     columnHeaders: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },
-    score: (value: number, isNumber: boolean) =>
-      (isNumber ? formatNumber : formatWholePercent)(value),
+    score: (value: number, isRegression: boolean) =>
+      (isRegression ? formatNumber : formatWholePercent)(value),
     columns: 'Which columns matter most',
     columnsHelp:
       'How much the answers change when a column is shuffled among your rows. This is what the model relies on, and not what causes what.',

@@ -21,12 +21,13 @@ import { storeNames, TabStore } from '../tab-store.ts'
 import { countPassages, hasTexts, mergeTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
 import { ownTextTexts } from './texts.ts'
 
-/** Announcing and storing are throttled, because the text changes with every key. */
-const REPORT_EVERY_MS = 400
+/** Announcing and storing are throttled, because the text changes with every keystroke. */
+const THROTTLE_INTERVAL_MS = 400
 
 /**
- * Announces to the room how many passages this tab has, stores its texts for a reload, and shares
- * the model of a finished run. When another tab begins to collect texts, this one does too.
+ * Announces to the room how many passages (training examples cut from the texts) this tab has,
+ * stores its texts for a reload, and shares the model of a finished run. When another tab begins to
+ * collect texts, this one does too.
  */
 export function startOwnTextsSync(tab: Tab): void {
   const { coordinator } = tab
@@ -45,14 +46,16 @@ export function startOwnTextsSync(tab: Tab): void {
   })
 
   const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.storedDataName)
-  let announcedPassages: number | null = null
-  const announcePassages = throttle(REPORT_EVERY_MS, () => {
+  let announcedPassageCount: number | null = null
+  const announcePassages = throttle(THROTTLE_INTERVAL_MS, () => {
     // null tells the room that this tab does not collect texts.
-    const passages = isCollecting(useLab.getState()) ? countPassages(useOwnTexts.getState()) : null
-    if (passages !== announcedPassages) coordinator.updateAbout({ passages })
-    announcedPassages = passages
+    const passageCount = isCollecting(useLab.getState())
+      ? countPassages(useOwnTexts.getState())
+      : null
+    if (passageCount !== announcedPassageCount) coordinator.updateAbout({ passages: passageCount })
+    announcedPassageCount = passageCount
   })
-  const saveTexts = throttle(REPORT_EVERY_MS, () => {
+  const saveTexts = throttle(THROTTLE_INTERVAL_MS, () => {
     const { typed, files } = useOwnTexts.getState()
     void tabStore.put(hasTexts({ typed, files }) ? { typed, files } : null)
   })
@@ -77,14 +80,15 @@ export function startOwnTextsSync(tab: Tab): void {
 const isCollecting = ({ draft }: LabState) => draft.dataset === 'own-texts'
 
 /**
- * Follows a tab that has begun to collect texts, and leaves the simulation when a second tab joins.
+ * Switches this tab to collecting texts when another tab has begun to, and from simulated workers
+ * to real tabs when a second tab joins.
  */
 function handleRoomChange(state: LabState, previous: ShownRoom | null): void {
-  const { locked } = state.room
-  const collector = findCollectingTab(state.room, locked)
+  const { locked: isRoomLocked } = state.room
+  const collector = findCollectingTab(state.room, isRoomLocked)
   if (
     collector &&
-    !(previous && findCollectingTab(previous, locked)) &&
+    !(previous && findCollectingTab(previous, isRoomLocked)) &&
     !isCollecting(state) &&
     canFollowOtherTab(state)
   )
@@ -100,14 +104,17 @@ function handleRoomChange(state: LabState, previous: ShownRoom | null): void {
 }
 
 /** Finds another tab that collects texts. In a locked room, only the host is followed. */
-const findCollectingTab = ({ tabs }: ShownRoom, locked: boolean) =>
-  tabs.find(({ self, host, passages }) => !self && passages !== null && (host || !locked))
+const findCollectingTab = ({ tabs }: ShownRoom, isRoomLocked: boolean) =>
+  tabs.find(
+    ({ self, host, passages: passageCount }) =>
+      !self && passageCount !== null && (host || !isRoomLocked),
+  )
 
-function joinCollection(name: string): void {
+function joinCollection(collectorName: string): void {
   leaveReplay()
   changeWithUndo(
     useLab,
     { draft: { dataset: 'own-texts' }, simulated: false, view: 'predictions', screen: 'dashboard' },
-    ownTextTexts.joined(name),
+    ownTextTexts.joined(collectorName),
   )
 }

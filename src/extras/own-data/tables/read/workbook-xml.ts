@@ -27,8 +27,8 @@ export async function readXml(
   const parser = new Parser()
   const removePrefix = (tag: string) => tag.slice(tag.indexOf(':') + 1)
   let collectedText = ''
-  let isValue = false
-  let isPhonetic = false
+  let isInsideValue = false
+  let isInsidePhonetic = false
   const takeText = () => {
     const text = collectedText
     collectedText = ''
@@ -37,9 +37,9 @@ export async function readXml(
   parser.on('openTag', (name, attributes, decode) => {
     const tag = removePrefix(name)
     // rPh says how a Japanese text is pronounced.
-    isPhonetic ||= tag === 'rPh'
+    isInsidePhonetic ||= tag === 'rPh'
     const holdsValueOrText = tag === 'v' || tag === 't'
-    isValue = holdsValueOrText && !isPhonetic
+    isInsideValue = holdsValueOrText && !isInsidePhonetic
     /** The attributes of cells (`c`) need no decoding, and there are many of them. */
     open?.(
       tag,
@@ -56,15 +56,15 @@ export async function readXml(
   })
   parser.on('closeTag', (name) => {
     const tag = removePrefix(name)
-    isPhonetic &&= tag !== 'rPh'
-    isValue = false
+    isInsidePhonetic &&= tag !== 'rPh'
+    isInsideValue = false
     close?.(tag, takeText)
   })
   parser.on('text', (value, decode) => {
-    if (isValue) collectedText += decode(decodeAstralReferences(value))
+    if (isInsideValue) collectedText += decode(decodeAstralReferences(value))
   })
   parser.on('cdata', (value) => {
-    if (isValue) collectedText += value
+    if (isInsideValue) collectedText += value
   })
   parser.on('error', ({ message }) => {
     throw new TextError(`is damaged (${part.path}: ${message}). ${SAVE_AGAIN_ADVICE}`)
@@ -79,8 +79,9 @@ export async function readXml(
  */
 const decodeAstralReferences = (text: string) =>
   text.replace(/&#(x[\da-f]+|\d+);/gi, (reference, digits) => {
-    const code = Number(`0${digits}`)
-    return code > 0xffff && code <= 0x10ffff ? String.fromCodePoint(code) : reference
+    // With a leading 0, `x1f600` parses as hexadecimal, and decimal digits keep their value.
+    const codePoint = Number(`0${digits}`)
+    return codePoint > 0xffff && codePoint <= 0x10ffff ? String.fromCodePoint(codePoint) : reference
   })
 
 /** Passes the text of a part to `onText` in chunks. It may be in UTF-8 or UTF-16. */
