@@ -72,6 +72,8 @@ export function MainJob() {
 /** The short and the full run, each with its time on this device and its measured accuracy. */
 function RunLengthChoice({ job, estimate }: { job: MainJobState; estimate: DurationEstimate }) {
   const { pace, estimateSeconds } = estimate
+  // `pace` is this device's measured training speed, or a word that says why there is none.
+  const isPaceMeasured = typeof pace === 'object'
   const options = (['short', 'full'] as const).map((length) => {
     const config = job.getConfig(length)
     const name = texts.lengths[length]
@@ -79,10 +81,9 @@ function RunLengthChoice({ job, estimate }: { job: MainJobState; estimate: Durat
     const titleWithoutEstimate = pace === 'measuring' ? texts.timing(name) : name
     return {
       value: length,
-      title:
-        typeof pace === 'object'
-          ? `${name}: ${formatRoughDuration(estimateSeconds(config, pace))}`
-          : titleWithoutEstimate,
+      title: isPaceMeasured
+        ? `${name}: ${formatRoughDuration(estimateSeconds(config, pace))}`
+        : titleWithoutEstimate,
       detail: measuredRun
         ? texts.expected(
             measuredRun.accuracy,

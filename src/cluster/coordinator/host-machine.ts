@@ -115,6 +115,7 @@ function decideDuringRun({ name: stateName, status }: ActiveState, event: HostEv
       if (stateName === 'preparing') return notReadyRefusal
       if (stateName !== 'running') return { type: 'none' }
       return trainUntil(choosePauseStep(status, event.observation))
+    // Trains on to the end of the next round, and pauses there.
     case 'stepRound':
       if (stateName === 'preparing') return notReadyRefusal
       return trainUntil(choosePauseStep(status, event.observation))

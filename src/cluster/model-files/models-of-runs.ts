@@ -61,11 +61,13 @@ export const toTrainedModel = (
 export function toModelWithProvenance(
   config: RunConfig,
   weights: Float32Array,
-  budget?: Provenance['privacy'] | null,
+  privacyBudget?: Provenance['privacy'] | null,
   dataProvenance?: Provenance,
 ): TrainedModel {
   const { dataset, heldOutImages, parent } = config
-  const privacy = budget ? { rho: budget.rho, isPublic: budget.isPublic } : undefined
+  const privacy = privacyBudget
+    ? { rho: privacyBudget.rho, isPublic: privacyBudget.isPublic }
+    : undefined
   return {
     ...toTrainedModel(config, weights),
     provenance: {
@@ -108,12 +110,12 @@ export function buildImportedModel(config: RunConfig, values: Float32Array): Tra
   const targetsByName = new Map(
     listTensors(model, weights).map(({ name, values }) => [name, values]),
   )
-  let end = 0
+  let tensorEnd = 0
   for (const [name, shape] of listImportedTensors(config.layers)) {
     const size = computeProduct(shape)
-    end += size
+    tensorEnd += size
     const target = targetsByName.get(name)
-    if (target?.length === size) target.set(values.subarray(end - size, end))
+    if (target?.length === size) target.set(values.subarray(tensorEnd - size, tensorEnd))
   }
   return toTrainedModel(config, weights)
 }
@@ -174,8 +176,8 @@ function buildStartingStates(
   const baseModel = buildBaseModel(config)
   const snapshot = readStartingSnapshot(trainedModel, config)
   const { parameters, state } = extractSharedPart(config, baseModel, snapshot)
-  // With personal tensors, a worker also keeps the model's whole state, in the layout of the
-  // groups.
+  // Personal tensors are groups of tensors that a worker never sends. With them, a worker also
+  // keeps the model's whole state, in the layout of those groups.
   const personal = {
     state:
       snapshot.state &&

@@ -48,11 +48,12 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
       run: runId,
       config,
       saved: statesOrStep,
-      brought: localExamples,
+      userExamples: localExamples,
       evaluatesAtStart,
     } = this.command
     const options = this.createCommonOptions()
     const store = await this.openCheckpointStore()
+    // A number stands for the step of a stored checkpoint, from which the states are read.
     const savedStates =
       typeof statesOrStep === 'number'
         ? await readStoredWorkers(store, runId, statesOrStep)
@@ -69,7 +70,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
       ...options,
       onPaused,
       saved: savedStates,
-      brought: localExamples,
+      userExamples: localExamples,
       evaluatesAtStart,
     })
     if (store)

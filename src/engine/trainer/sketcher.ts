@@ -47,12 +47,12 @@ export function findReasonAgainstSketches(config: RunConfig): string | null {
  * further apart.
  */
 export function listSketchedSteps(config: RunConfig, parameterCount: number): number[] {
-  const affordableCount = Math.min(
+  const affordableReportCount = Math.min(
     MAX_REPORTS,
     MAX_REPORTS_OF_ALL_WORKERS / config.workers,
     (parameterCount * config.steps) / PARAMETER_UPDATES_PER_REPORT,
   )
-  const count = Math.max(MIN_REPORTS, Math.floor(affordableCount))
+  const count = Math.max(MIN_REPORTS, Math.floor(affordableReportCount))
   const laterSteps = Array.from({ length: count }, (_, k) =>
     findRoundEnd(config, (config.steps * (k + 1) * (k + 1)) / (count * count)),
   )
@@ -95,8 +95,8 @@ export class Sketcher {
   }
 
   /**
-   * Takes the algorithm's step. Its sketches are read with the next loss, so that a GPU needs no
-   * read-back for them.
+   * Takes the algorithm's step. Its sketches are read together with the next loss, so that a GPU
+   * needs no separate read-back for them.
    */
   async step(plainContext: StepContext): Promise<void> {
     const context = {

@@ -42,6 +42,7 @@ import { planWithSettings, printWarnings, resolveWithNotes } from './settings.ts
 
 interface SimulateOptions {
   data?: Data | TextData | readonly (Data | TextData)[]
+  /** the URL of the lab's server, from which a page loads data sets */
   lab?: string | URL
   signal?: AbortSignal
 }
@@ -74,14 +75,14 @@ export function runSimulation(
     printWarnings(notes)
     const backends = Array.from({ length: config.workers }, () => null)
     const summary = new RunningSummary({ run: '', simulated: true, config, backends })
-    let worker: StartedWorker | undefined
+    let trainingThread: StartedWorker | undefined
     const averagedWeights = new Promise<Float32Array>((resolve, reject) => {
       let weights: Float32Array = new Float32Array()
       let finishedCount = 0
       const handleWorkerEvent = (event: WorkerEvent) => {
         if (event.type === 'progress')
           emit({ type: 'preparing', stage: event.stage, fraction: event.fraction })
-        else if (event.type === 'ready') worker?.post({ type: 'go' })
+        else if (event.type === 'ready') trainingThread?.post({ type: 'go' })
         else if (event.type === 'failed') reject(new Error(event.message))
         else if (
           event.type === 'insight' &&
@@ -96,18 +97,18 @@ export function runSimulation(
           if (finishedCount === config.workers) resolve(weights)
         }
       }
-      worker = environment.startWorker(
+      trainingThread = environment.startWorker(
         handleWorkerEvent,
         (message) => reject(new Error(message)),
         datasetsUrl,
       )
-      worker.post({ type: 'cores', maxCount: environment.cores })
-      worker.post({
+      trainingThread.post({ type: 'cores', maxCount: environment.cores })
+      trainingThread.post({
         type: 'simulate',
         run: bytesToHex(randomBytes(16)),
         config,
         datasetsUrl,
-        brought: shards,
+        userExamples: shards,
         saved,
       })
     })
@@ -129,7 +130,7 @@ export function runSimulation(
         ),
       }
     } finally {
-      worker?.close()
+      trainingThread?.close()
     }
   }, signal)
 }
@@ -223,10 +224,10 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): UserDa
     firstPart.choice,
   )
   // Parts that do not go together are a mistake of the program.
-  const incompatibleTable = leftOut.find(({ cause }) => cause === 'lacking' || cause === 'differs')
+  const incompatibleColumn = leftOut.find(({ cause }) => cause === 'lacking' || cause === 'differs')
   const message =
     (selection ? exclusionNotes[0] : problem) ??
-    (incompatibleTable && `“${incompatibleTable.name}” ${incompatibleTable.reason}.`)
+    (incompatibleColumn && `“${incompatibleColumn.name}” ${incompatibleColumn.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
   return {
     ...createTableSource(tables, firstPart.choice, {

@@ -116,6 +116,7 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
           acc[position] += weight * values[k++]
       break
     }
+    /** A quantized message has one signed byte for each element, and a sign message one bit. */
     case 'byte': {
       const { codes } = message
       const scale = Math.fround(message.scale)

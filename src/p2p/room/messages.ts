@@ -147,6 +147,7 @@ export function splitIntoMessageBatches<T>(
   const batches: T[][] = []
   let batchBytes = 0
   for (const item of items) {
+    // The extra byte is the comma between two items.
     const itemBytes = new TextEncoder().encode(JSON.stringify(item)).length + 1
     const lastBatch = batches.at(-1)
     if (!lastBatch || lastBatch.length === maxItems || batchBytes + itemBytes > maxBytes) {

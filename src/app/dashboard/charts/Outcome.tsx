@@ -77,29 +77,29 @@ const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
  */
 export function Conclusion() {
   const run = useLab((state) => state.run)
-  const end = useLab(getShownOutcome)
+  const finalPhase = useLab(getShownOutcome)
   const storedRuns = useStoredRuns(({ runs }) => runs)
   const { metrics, revision } = useLiveMetrics(countEvaluations)
   // Recordings may lack the shards, which are then derived from the settings.
   const { shards: derivedShards } = usePlannedShards(
-    run && end && !run.shards ? pickPartitionSettings(run.config) : null,
+    run && finalPhase && !run.shards ? pickPartitionSettings(run.config) : null,
   )
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const text = useMemo(
     () =>
       run &&
-      end &&
+      finalPhase &&
       describeConclusion(
         {
           ...run,
           simulated: run.simulation !== null,
-          end,
+          end: finalPhase,
           shards: run.shards ?? derivedShards,
           metrics,
         },
         storedRuns ?? [],
       ),
-    [run, end, derivedShards, metrics, revision, storedRuns],
+    [run, finalPhase, derivedShards, metrics, revision, storedRuns],
   )
   return (
     <p className="conclusion" role="status">

@@ -49,6 +49,7 @@ export default function Recording({ algorithm, onRun }: Props) {
     const id = chosenIds[index]
     return { ...side, ...recordedRuns[id], ...cutRunAt(recordings[id], epoch), id }
   })
+  // A frame is one moment of the drawing of gradients and directions, which `Pull` renders.
   const allFrames = chosenIds.flatMap((id) => recordings[id].frames)
   const largestDistance = Math.max(...allFrames.map(({ sketchedDistance }) => sketchedDistance))
   const allEvaluations = chosenIds.flatMap((id) => recordings[id].evaluations)

@@ -45,9 +45,9 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   if (!origin || (!isChanged && origin === 'schema')) return null
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
   const formatLabel = shortLabelFormatters[path] ?? getOptionLabel
-  const switchText = fallbackValue ? 'on' : 'off'
+  const onOffText = fallbackValue ? 'on' : 'off'
   const fallbackText =
-    typeof fallbackValue === 'boolean' ? switchText : truncateText(formatLabel(fallbackValue, path))
+    typeof fallbackValue === 'boolean' ? onOffText : truncateText(formatLabel(fallbackValue, path))
   const hint = `${getFieldLabel(path)}: ${fallbackText}, ${runTexts.origins[origin]}`
   const restoreFallback = ({ currentTarget }: MouseEvent) => {
     // This button is about to disappear, so move the focus to the field's input.

@@ -51,13 +51,14 @@ export function Swarm() {
   // Subscribes to the clock, because whether a worker counts as waiting depends on the time.
   useLab((state) => state.nowMs)
   const hasClassShards = getTask(config) === 'classification' && !usesClientSampling(config)
-  const shards = hasClassShards ? (shardView.shards ?? []) : []
-  const classes = shards.length > 0 ? listClassNames(config, shards[0].length) : []
-  const shownClassIndex = useShownClass(classes, shards, run !== null)
+  const classCountsByWorker = hasClassShards ? (shardView.shards ?? []) : []
+  const classNames =
+    classCountsByWorker.length > 0 ? listClassNames(config, classCountsByWorker[0].length) : []
+  const shownClassIndex = useShownClass(classNames, classCountsByWorker, run !== null)
   const tileSize = chooseTileSize(workers.length)
   const samples = useSamples(
     shardView,
-    classes.length > 0 && tileSize.imageCount > 0,
+    classNames.length > 0 && tileSize.imageCount > 0,
     tileSize.imageCount,
   )
   const [isDetailed, setIsDetailed] = useState(false)
@@ -65,6 +66,7 @@ export function Swarm() {
     run ? findClassAccuracy(metrics.workers.get(rank), shownClassIndex) : undefined,
   )
   const tiles = workers.map((worker, rank) => {
+    // `tone` marks a lost or waiting worker, and is empty for all others.
     const { text, tone } = describeParticipant(
       worker,
       run,
@@ -87,9 +89,9 @@ export function Swarm() {
         isLost={worker.lost}
         status={tone || worker.isJoining ? text : defaultStatus}
         shortStatus={shortStatus}
-        counts={shards[rank]}
+        counts={classCountsByWorker[rank]}
         images={samples[rank]}
-        chosenClassName={classes[shownClassIndex]}
+        chosenClassName={classNames[shownClassIndex]}
         accuracy={accuracies[rank]}
       />
     )
@@ -97,11 +99,11 @@ export function Swarm() {
   const departure = run && listDepartures(run, metrics).at(-1)
   const hasAccuracies = accuracies.some((accuracy) => accuracy !== undefined)
   const accuracyNote = hasAccuracies
-    ? swarmTexts.figures(classes[shownClassIndex])
+    ? swarmTexts.figures(classNames[shownClassIndex])
     : swarmTexts.noFigures(MIN_CLASS_SUPPORT)
   const legend =
-    classes.length > 0 &&
-    `${swarmTexts.legend(classes[shownClassIndex])} ${run ? accuracyNote : ''}`
+    classNames.length > 0 &&
+    `${swarmTexts.legend(classNames[shownClassIndex])} ${run ? accuracyNote : ''}`
   return (
     <Card
       title={swarmTexts.title}
@@ -110,14 +112,14 @@ export function Swarm() {
       className="swarm"
       legend={
         <Group gap={12}>
-          {classes.length > 0 && (
+          {classNames.length > 0 && (
             <select
               className="small-select"
               aria-label={swarmTexts.chosenClass}
-              value={classes[shownClassIndex]}
+              value={classNames[shownClassIndex]}
               onChange={(event) => chooseClass(event.currentTarget.value)}
             >
-              {classes.map((name) => (
+              {classNames.map((name) => (
                 <option key={name} value={name}>
                   {name}
                 </option>

@@ -54,7 +54,7 @@ export interface LessonProgress {
 /** @param storedRuns the runs in the browser's storage, through which progress survives a reload */
 export function computeLessonProgress(
   position: LessonPosition,
-  simulated: boolean,
+  isSimulated: boolean,
   run: ShownRun | null,
   storedRuns: readonly Pick<StoredRun, 'config' | 'end' | 'figures'>[],
 ): LessonProgress {
@@ -63,7 +63,7 @@ export function computeLessonProgress(
    * tabs, it also ignores the number of workers, which depends on how many tabs are open.
    */
   const toComparisonKey = (config: RunConfig) =>
-    JSON.stringify({ ...config, seed: 0, workers: simulated ? config.workers : 0 })
+    JSON.stringify({ ...config, seed: 0, workers: isSimulated ? config.workers : 0 })
   const finishedKeys = new Set(
     storedRuns.filter(({ end }) => end === 'finished').map(({ config }) => toComparisonKey(config)),
   )
@@ -83,6 +83,7 @@ export function computeLessonProgress(
       return {
         trial,
         isTried: key !== null && finishedKeys.has(key),
+        /** A trial that is only a starting point for editing is never reported as missing. */
         isBegun: isDraft || (key !== null && begunKeys.has(key)),
       }
     })

@@ -37,18 +37,21 @@ interface ControlExperiment {
 /**
  * @param shownConfig the run on screen, which is not suggested again if it is one of the controls
  */
-export function suggestNextRuns(original: RunConfig, shownConfig = original): NextRun[] {
-  if (!canRepeat(original)) return []
-  const originalDraft = toDraftWithRecipe(resetMeasuredBatchSizes(original))
+export function suggestNextRuns(
+  originalConfig: RunConfig,
+  shownConfig = originalConfig,
+): NextRun[] {
+  if (!canRepeat(originalConfig)) return []
+  const originalDraft = toDraftWithRecipe(resetMeasuredBatchSizes(originalConfig))
   const recipeChoice = originalDraft.recipe ? { recipe: originalDraft.recipe } : {}
-  const runs: NextRun[] = listControlExperiments(original)
+  const runs: NextRun[] = listControlExperiments(originalConfig)
     .filter((control) => !matchesControlExperiment(shownConfig, control))
     .map(({ kind, settings }) => ({
       kind,
       draft: findMinimalDraft(settings, undefined, recipeChoice),
     }))
   const fullLengthDraft = setRunLength(originalDraft, 'full')
-  if (originalDraft.recipe && resolveDraftConfig(fullLengthDraft).steps > original.steps)
+  if (originalDraft.recipe && resolveDraftConfig(fullLengthDraft).steps > originalConfig.steps)
     runs.unshift({ kind: 'full', draft: fullLengthDraft })
   return runs.filter(({ draft }) => checkDraft(draft).config !== null)
 }
@@ -89,9 +92,9 @@ const canRepeat = (config: RunConfig) =>
 const matchesControlExperiment = (config: RunConfig, { settings }: ControlExperiment) =>
   isSameConfig(resetMeasuredBatchSizes(config), resolveDraftConfig(toDraft(settings)))
 
-function listControlExperiments(original: RunConfig): ControlExperiment[] {
-  if (original.workers === 1 || !canRepeat(original)) return []
-  const config = resetMeasuredBatchSizes(original)
+function listControlExperiments(originalConfig: RunConfig): ControlExperiment[] {
+  if (originalConfig.workers === 1 || !canRepeat(originalConfig)) return []
+  const config = resetMeasuredBatchSizes(originalConfig)
   const controls: ControlExperiment[] = []
   if (config.partition !== 'iid')
     controls.push({ kind: 'iid', settings: { ...config, partition: 'iid' } })

@@ -125,12 +125,12 @@ export const countSamples = (share: number) =>
   share > 0 ? Math.max(1, Math.round(MAX_SAMPLES_PER_CLASS * share)) : 0
 
 /**
- * Divides `total` sample images among the classes in proportion to their counts (the D'Hondt
+ * Divides a worker's sample images among the classes in proportion to their counts (the D'Hondt
  * method).
  */
-export function apportionSamples(counts: readonly number[], total: number): number[] {
+export function apportionSamples(counts: readonly number[], imagesPerWorker: number): number[] {
   const sampleCounts = counts.map(() => 0)
-  for (let i = 0; i < total; i++) {
+  for (let i = 0; i < imagesPerWorker; i++) {
     const priorities = counts.map((count, label) => count / (sampleCounts[label] + 1))
     sampleCounts[priorities.indexOf(Math.max(...priorities))]++
   }
@@ -139,12 +139,12 @@ export function apportionSamples(counts: readonly number[], total: number): numb
 
 /**
  * Loads sample images of each worker's shard, as `images[rank][class]`.
- * @param total the number of images per worker; by default, each class in the worker's shard gets a
+ * @param imagesPerWorker the number of images per worker; by default, each class in the worker's shard gets a
  * few
  */
 export async function sampleShards(
   settings: PlannedPartition,
-  total?: number,
+  imagesPerWorker?: number,
 ): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(settings.dataset)
   const partition = await planPartition(dataset, settings)
@@ -152,8 +152,8 @@ export async function sampleShards(
   const largestCount = Math.max(1, ...partition.counts.flat())
   return Promise.all(
     partition.counts.map(async (counts, rank) => {
-      const sampleCounts = total
-        ? apportionSamples(counts, total)
+      const sampleCounts = imagesPerWorker
+        ? apportionSamples(counts, imagesPerWorker)
         : counts.map((count) => countSamples(count / largestCount))
       const images = await loadShardSample(dataset, partition, rank, (label) => sampleCounts[label])
       return images.map((classImages) =>

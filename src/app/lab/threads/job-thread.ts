@@ -46,10 +46,9 @@ export function connectJobGroup<Jobs>(group: string) {
   }
 
   /**
-   * Does a job in a new thread, which ends with it. If the signal ends it earlier, the promise
-   * never settles. Callbacks need Comlink's `proxy`:
-   *
-   *     await inThread((jobs) => jobs.prepareDataset(files, chosen, proxy(show)), signal)
+   * Does a job in a new thread, which ends with it. If the signal ends the thread earlier, the
+   * promise never settles. Callbacks must be wrapped in Comlink's `proxy`, as in
+   * `runInThread((jobs) => jobs.prepareDataset(files, name, proxy(onProgress)), signal)`.
    */
   function runInThread<Result>(job: Job<Result>, signal?: AbortSignal): Promise<Result> {
     const { run, end } = startThread()

@@ -41,7 +41,7 @@ type Actions = Pick<LabActions, 'start' | 'stop' | 'changePlan'>
 /** Takes part when the room shares the rows of an assignment. */
 export function joinRowSharing({ room, coordinator }: Tab, actions: Actions): void {
   let sharingEndedAtMs = Number.NEGATIVE_INFINITY
-  const send = shareRecordings(room, async (file) => {
+  const sendRecording = shareRecordings(room, async (file) => {
     const acceptsRecordings =
       useLab.getState().room.sharedRows !== null ||
       performance.now() - sharingEndedAtMs < LATE_RECORDING_MS
@@ -70,7 +70,7 @@ export function joinRowSharing({ room, coordinator }: Tab, actions: Actions): vo
       run?.phase === 'finished' &&
       previous.run?.phase !== 'finished'
     )
-      void sendFinishedRun(send)
+      void sendFinishedRun(sendRecording)
   })
   const { sharedRows } = useLab.getState().room
   if (sharedRows) void trainSharedRows(sharedRows, actions)
@@ -88,7 +88,7 @@ async function trainSharedRows(
     isUserDataScreen(screen) ||
     (!lesson && replay?.isAutoOpened === false) ||
     (lesson !== null && lesson.lesson.id !== position?.lesson.id)
-  // A tab whose user is doing something else takes no part, nor does one that sits out.
+  // A tab takes no part if its user is doing something else, or if it is set to sit out runs.
   if (!position || isOccupied || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
   if (!lesson) openLesson(position.lesson, position.code)
   leaveStartPage()

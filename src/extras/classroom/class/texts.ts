@@ -69,7 +69,7 @@ export const classTexts = {
   out: 'out',
   linked: 'linked',
   linking: 'connecting…',
-  stepOf: (at: string, steps: number) => `${at} of ${formatCount(steps)}`,
+  stepOf: (currentStep: string, steps: number) => `${currentStep} of ${formatCount(steps)}`,
   accuracy: (accuracy: string) => `${accuracy} correct`,
   notEvaluated: 'not evaluated yet',
   loss: (name: string, first: string, last: string) => `Loss of ${name}: from ${first} to ${last}`,

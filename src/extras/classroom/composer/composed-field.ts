@@ -25,7 +25,8 @@ const stepLabels: Record<string, string> = {
 }
 
 /**
- * What a lesson or step lacks if the field is empty. Without a summary, the title takes its place.
+ * For each required field, the words that complete "… needs". An empty summary asks for a title,
+ * because the title stands in for a missing summary.
  */
 const requiredFieldNames: Record<string, string> = {
   title: texts.aTitle,

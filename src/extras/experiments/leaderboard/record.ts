@@ -26,16 +26,16 @@ import {
   sha256Schema,
 } from './outcome.ts'
 
-const SCHEMA = 'tabswarm/record/1'
+const RECORD_SCHEMA_ID = 'tabswarm/record/1'
 export const MAX_NAME_LENGTH = 60
 
-const NAME_RULE = `allowed: a name of 1 to ${MAX_NAME_LENGTH} characters, in one line`
+const NAME_RULE_MESSAGE = `allowed: a name of 1 to ${MAX_NAME_LENGTH} characters, in one line`
 const fileSchema = z.object({
   /** who made it */
   by: z
-    .string(NAME_RULE)
+    .string(NAME_RULE_MESSAGE)
     .trim()
-    .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAME_RULE),
+    .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAME_RULE_MESSAGE),
   result: outcomeSchema,
   /** the hash of the images and labels; null for data sets that are part of the lab */
   dataSha256: sha256Schema.nullable(),
@@ -49,13 +49,17 @@ const fileSchema = z.object({
  */
 export function readRecord(json: unknown): RunRecord {
   const { schema } = Object(json) as { schema?: unknown }
-  if (schema !== SCHEMA) {
+  if (schema !== RECORD_SCHEMA_ID) {
+    // `quoteValue` turns any value into text, and `slice(1)` drops its opening quote.
     const isOtherRecordVersion = /^tabswarm\/record\//.test(quoteValue(schema).slice(1))
     const advice = isOtherRecordVersion
       ? 'Update Tabswarm to open what a newer one has written'
       : 'This is no record'
     throw new ConfigError([
-      { field: 'schema', message: `got ${quoteValue(schema)}; allowed: ${SCHEMA}. ${advice}` },
+      {
+        field: 'schema',
+        message: `got ${quoteValue(schema)}; allowed: ${RECORD_SCHEMA_ID}. ${advice}`,
+      },
     ])
   }
   const { data, error } = fileSchema.safeParse(json, { reportInput: true })
@@ -70,7 +74,7 @@ export function readRecord(json: unknown): RunRecord {
 }
 
 const toRecordFile = ({ by, result, dataSha256, config }: RunRecord) => ({
-  schema: SCHEMA,
+  schema: RECORD_SCHEMA_ID,
   by,
   result,
   dataSha256,
@@ -101,7 +105,7 @@ export function createRecord(
 }
 
 /** Images are hashed in chunks, so that a page never holds a whole data set. */
-const IMAGES_AT_ONCE = 5_000
+const IMAGES_PER_CHUNK = 5_000
 
 /**
  * Hashes a published data set, to tell its copies apart: the lab also accepts parts of one, and
@@ -111,11 +115,15 @@ export async function hashDataset(name: string, open: OpenDataset): Promise<stri
   if (!isPublishedDatasetName(name)) return null
   const dataset = await open(name)
   const { trainClassCounts, testRecords } = dataset.manifest
-  const order = await dataset.trainRecords()
+  const trainRecordOrder = await dataset.trainRecords()
   // Training images are sorted by class, so the counts stand for their labels.
-  const hash = sha256.create().update(new TextEncoder().encode(`${trainClassCounts} ${order}`))
-  for (let start = 0; start < order.length; start += IMAGES_AT_ONCE)
-    hash.update(await dataset.trainImages(start, Math.min(IMAGES_AT_ONCE, order.length - start)))
+  const hash = sha256
+    .create()
+    .update(new TextEncoder().encode(`${trainClassCounts} ${trainRecordOrder}`))
+  for (let start = 0; start < trainRecordOrder.length; start += IMAGES_PER_CHUNK)
+    hash.update(
+      await dataset.trainImages(start, Math.min(IMAGES_PER_CHUNK, trainRecordOrder.length - start)),
+    )
   hash.update(await dataset.testImages(testRecords)).update(await dataset.testLabels())
   return bytesToHex(hash.digest())
 }

@@ -66,7 +66,7 @@ export function formatEngineTable(rows: EngineRow[]): string {
     (row.bootMs / 1000).toFixed(1),
     String(row.steps),
   ])
-  return alignTable([header, ...lines], 3)
+  return alignTable([header, ...lines], /* labelColumns */ 3)
 }
 
 const MAX_LISTED_KERNELS = 5
@@ -100,7 +100,7 @@ export function formatEstimateTable(rows: EstimateRow[]): string {
       ]
     },
   )
-  return alignTable([header, ...lines], 2, header.length - 1)
+  return alignTable([header, ...lines], /* labelColumns */ 2, header.length - 1)
 }
 
 export function formatRegisterTable(rows: RegisterRow[]): string {
@@ -121,7 +121,7 @@ export function formatRegisterTable(rows: RegisterRow[]): string {
       spillingKernels.join('; '),
     ],
   )
-  return alignTable([header, ...lines], 3, header.length - 1)
+  return alignTable([header, ...lines], /* labelColumns */ 3, header.length - 1)
 }
 
 /** Formats one line for each model's whole step, followed by one for each of its kernels. */
@@ -165,7 +165,7 @@ export function formatKernelTable({ steps, rows }: KernelResult): string {
       ]),
     ]
   })
-  return alignTable([header, ...lines], 3)
+  return alignTable([header, ...lines], /* labelColumns */ 3)
 }
 
 /**

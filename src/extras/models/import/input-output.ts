@@ -52,6 +52,7 @@ export function findModelInput({ inputs, initializers, nodes }: OnnxFile): Model
     throw createImportError(
       `takes ${quoteValue(dataInputs.map(({ shape }) => shape))}; allowed: one batch of images with fixed sides of up to 1024, and 1 or 3 channels, first or last. Square ones may be flattened`,
     )
+  // Wire 0 is the images, and an infinite stride marks the batch dimension (see views.ts).
   const [batchAxis, channelAxis, ...spatialAxes] = createImageView(
     0,
     createAxis(batchSize || PLACEHOLDER_BATCH_SIZE, Number.POSITIVE_INFINITY),
@@ -99,14 +100,14 @@ export function findLogitsOutput(
   { nodes, outputs, initializers }: OnnxFile,
   { advice }: TrainingFacts,
 ): string {
-  const weights = new Set(
+  const weightNames = new Set(
     initializers.flatMap(({ name, type, shape }) =>
       isIntegerType(type) || shape.length === 0 ? [] : [name],
     ),
   )
   const findUsedWeights = (output: string) => {
     const inputNames = findNeededNodes(nodes, output).flatMap(({ inputs }) => inputs)
-    return new Set(inputNames.filter((name) => weights.has(name)))
+    return new Set(inputNames.filter((name) => weightNames.has(name)))
   }
   const weightsByOutput = outputs.slice(0, MAX_OUTPUTS).map(findUsedWeights)
   const allUsedWeights = new Set(weightsByOutput.flatMap((names) => [...names]))

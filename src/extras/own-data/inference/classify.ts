@@ -24,7 +24,8 @@ export async function classify(
   const { runner, parameters, dispose } = await openModelOnCpu(trainedModel, loadBackbone)
   const { model } = runner
   try {
-    if (model.positions > 1)
+    const isLanguageModel = model.positions > 1
+    if (isLanguageModel)
       throw new LabError(
         'model',
         `${model.name} learns text; only a model of images, such as cnn-tiny, can say what is in them`,
@@ -35,10 +36,11 @@ export async function classify(
     const probabilities = new Float32Array(count * model.classes)
     for (let batchStart = 0; batchStart < count; batchStart += BATCH_SIZE) {
       const bytes = images.subarray(batchStart * imageBytes, (batchStart + BATCH_SIZE) * imageBytes)
-      const size = bytes.length / imageBytes
+      const batchSize = bytes.length / imageBytes
+      // Crops of all zeros leave the images as they are, and the labels are dummies.
       const batch = {
-        images: { bytes, crops: new Int8Array(size * 3), table: normalizationTable },
-        labels: new Uint8Array(size),
+        images: { bytes, crops: new Int8Array(batchSize * 3), table: normalizationTable },
+        labels: new Uint8Array(batchSize),
       }
       probabilities.set(
         await runner.logits(parameters, batch, 'evaluation'),

@@ -24,23 +24,27 @@ export function sampleForStatistics<Item>(items: readonly Item[]): Item[] {
  * Returns a value of the setting `imageStatistics`: the means, a slash, and the standard
  * deviations.
  */
-export async function measureImageStatistics(sample: ImageSampler, side: number): Promise<string> {
-  const images = await sample([side, side, 3])
+export async function measureImageStatistics(
+  sampleImages: ImageSampler,
+  side: number,
+): Promise<string> {
+  const images = await sampleImages([side, side, 3])
+  // Without images, the statistics of CIFAR-10 are used.
   if (images.length === 0) return 'cifar10'
   const channels = images.some((data) => hasColor({ width: side, height: side, data }))
     ? [0, 1, 2]
     : [0]
   const moments = channels.map((channel) => {
     // Sums of whole numbers are exact, so the order of the images does not matter.
-    let [total, squares] = [0, 0]
+    let [total, sumOfSquares] = [0, 0]
     for (const image of images)
       for (let i = channel; i < image.length; i += 3) {
         total += image[i]
-        squares += image[i] * image[i]
+        sumOfSquares += image[i] * image[i]
       }
     const count = images.length * side * side
     const mean = total / count
-    const std = Math.sqrt(Math.max(0, squares / count - mean * mean))
+    const std = Math.sqrt(Math.max(0, sumOfSquares / count - mean * mean))
     return { mean: mean / 255, std: Math.max(MIN_STD, std / 255) }
   })
   const round = (value: number) => Number(value.toFixed(4))

@@ -51,9 +51,14 @@ export class IncrementalDecoder {
   private applyLayer(layer: Layer, x: Row, y: Row): void {
     switch (layer.op) {
       case 'embedding': {
-        const [token, position] = [this.getValues(layer.token), this.getValues(layer.position)]
+        const [tokenEmbeddings, positionEmbeddings] = [
+          this.getValues(layer.token),
+          this.getValues(layer.position),
+        ]
         for (let c = 0; c < y.length; c++)
-          y[c] = token[x[0] * y.length + c] + position[this.tokenCount * y.length + c]
+          y[c] =
+            tokenEmbeddings[x[0] * y.length + c] +
+            positionEmbeddings[this.tokenCount * y.length + c]
         return
       }
       case 'layer-norm': {
@@ -93,26 +98,29 @@ export class IncrementalDecoder {
     }
   }
 
-  /** Softmax(q k' / sqrt(size)) v for each head, over this token and all earlier ones. */
-  private attend(heads: number, x: Row, kvCache: Row, y: Row): void {
+  /**
+   * Computes softmax(q kᵀ / sqrt(headSize)) v for each head, over this token and all earlier ones.
+   * `qkv` is this token's query, key and value, concatenated.
+   */
+  private attend(heads: number, qkv: Row, kvCache: Row, y: Row): void {
     const width = y.length
     const headSize = y.length / heads
     const count = this.tokenCount + 1
-    kvCache.set(x, this.tokenCount * x.length)
+    kvCache.set(qkv, this.tokenCount * qkv.length)
     y.fill(0)
     const weights = new Float64Array(count)
     for (let headOffset = 0; headOffset < width; headOffset += headSize) {
       for (let t = 0; t < count; t++) {
-        const keyOffset = t * x.length + width + headOffset
+        const keyOffset = t * qkv.length + width + headOffset
         let product = 0
-        for (let c = 0; c < headSize; c++) product += x[headOffset + c] * kvCache[keyOffset + c]
+        for (let c = 0; c < headSize; c++) product += qkv[headOffset + c] * kvCache[keyOffset + c]
         weights[t] = product / Math.sqrt(headSize)
       }
       const maxScore = weights.reduce((a, b) => Math.max(a, b))
       let total = 0
       for (let t = 0; t < count; t++) total += weights[t] = exp(weights[t] - maxScore)
       for (let t = 0; t < count; t++) {
-        const valueOffset = t * x.length + 2 * width + headOffset
+        const valueOffset = t * qkv.length + 2 * width + headOffset
         for (let c = 0; c < headSize; c++)
           y[headOffset + c] += (weights[t] / total) * kvCache[valueOffset + c]
       }

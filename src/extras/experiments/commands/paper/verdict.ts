@@ -1,7 +1,7 @@
 /*
- * Decides a paper's claim from the runs of its sweep. Each comparison is a difference of
- * accuracies, paired by seed, with a confidence interval. A row is one combination of the sweep's
- * settings.
+ * Decides a paper's claim from the runs of its sweep. A row is one combination of the sweep's
+ * settings. Each comparison is a difference of accuracies, its `plus` rows minus its `minus` rows,
+ * paired by seed, with a confidence interval.
  */
 
 import { matchesRow } from '../../sweep/rows.ts'

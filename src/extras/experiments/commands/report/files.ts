@@ -5,9 +5,9 @@ import { readSweepSummary, SweepSummaryError } from '../../sweep/sweep-summary.t
 import { buildReport, type ReportedSweep } from './page.ts'
 
 /** Only the text between these two lines is replaced. The rest of the page is written by hand. */
-const BEGIN = '<!-- lab report writes what follows -->'
-const END = '<!-- lab report has written until here -->'
-const FIGURES = 'figures'
+const BEGIN_MARKER = '<!-- lab report writes what follows -->'
+const END_MARKER = '<!-- lab report has written until here -->'
+const FIGURES_FOLDER = 'figures'
 
 /**
  * Reads the sweep in a folder. If there is none, reads the sweeps in its subfolders and JSON files.
@@ -52,16 +52,18 @@ export async function writeReport(
   sweeps: readonly ReportedSweep[],
   withRows = true,
 ): Promise<void> {
-  const { page, figures } = buildReport(sweeps, FIGURES, withRows)
-  const folder = path.join(path.dirname(file), FIGURES)
+  const { page, figures } = buildReport(sweeps, FIGURES_FOLDER, withRows)
+  const folder = path.join(path.dirname(file), FIGURES_FOLDER)
   await mkdir(folder, { recursive: true })
   for (const [name, svg] of figures) await writeFile(path.join(folder, name), svg)
-  const oldPage = await readFile(file, 'utf8').catch(() => `# Results\n\n${BEGIN}\n${END}\n`)
-  const [begin, end] = [oldPage.indexOf(BEGIN), oldPage.indexOf(END)]
+  const oldPage = await readFile(file, 'utf8').catch(
+    () => `# Results\n\n${BEGIN_MARKER}\n${END_MARKER}\n`,
+  )
+  const [begin, end] = [oldPage.indexOf(BEGIN_MARKER), oldPage.indexOf(END_MARKER)]
   // A page without the two markers keeps all its text, and the report is appended.
   const [head, tail] =
     begin < 0 || end < begin
       ? [`${oldPage.trimEnd()}\n\n`, '\n']
-      : [oldPage.slice(0, begin), oldPage.slice(end + END.length)]
-  await writeFile(file, `${head}${BEGIN}\n\n${page}\n\n${END}${tail}`)
+      : [oldPage.slice(0, begin), oldPage.slice(end + END_MARKER.length)]
+  await writeFile(file, `${head}${BEGIN_MARKER}\n\n${page}\n\n${END_MARKER}${tail}`)
 }

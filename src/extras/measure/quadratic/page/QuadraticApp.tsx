@@ -34,16 +34,16 @@ import { buildSummaryRows, summarizeComparison, texts } from './texts.ts'
 import { type ShownCurve, useCurves } from './use-curves.ts'
 
 export function QuadraticApp() {
-  const { fieldTexts, setFieldTexts, problems, dismissProblems } = useExperimentQuery()
+  const { fieldTexts, setFieldTexts, problems: urlProblems, dismissProblems } = useExperimentQuery()
   const { experiment, issues } = useMemo(() => checkExperiment(fieldTexts), [fieldTexts])
   const { shownCurves, isBusy } = useCurves(experiment)
   const preset = quadraticPresets.find((name) => name === fieldTexts.preset) ?? 'plane'
   const shownExperiment = shownCurves[0]?.experiment
   const kValues = experiment?.k ?? shownExperiment?.k ?? []
-  const problem = useMemo(() => createQuadraticProblem('plane', 0), [])
+  const planeProblem = useMemo(() => createQuadraticProblem('plane', 0), [])
   return (
     <Page title={texts.title} subtitle={texts.subtitle} className="quadratic" wide>
-      <AddressProblems problems={problems} onDismiss={dismissProblems} />
+      <AddressProblems problems={urlProblems} onDismiss={dismissProblems} />
       <div className="quadratic-settings">
         <Settings
           fieldTexts={fieldTexts}
@@ -65,7 +65,7 @@ export function QuadraticApp() {
         <SectionBoundary name={texts.results} resetKeys={[shownCurves]}>
           <div className="plots" data-busy={isBusy || undefined}>
             {preset === 'plane' && kValues.length > 0 && (
-              <PlaneCard problem={problem} kValues={kValues} shownCurves={shownCurves} />
+              <PlaneCard problem={planeProblem} kValues={kValues} shownCurves={shownCurves} />
             )}
             {kValues.map((value) => (
               <DistanceCard key={value} k={value} shownCurves={shownCurves} />
@@ -162,6 +162,7 @@ function buildChartData(shownCurves: ShownCurve[]): { rows: ChartRow[]; lines: C
     rows.push(row)
   }
   const lines = shownCurves.map(({ curve }) => {
+    // Algorithms borrow the colors and markers of workers, which are chosen by rank.
     const rank = quadraticMethodIds.indexOf(curve.method)
     return {
       key: curve.method,

@@ -97,8 +97,8 @@ export function describeClasses(
 export function formatClassesCsv(classes: readonly ImageClass[], names: readonly string[]): string {
   const quoteCell = (text: string) =>
     /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
-  const rows = classes.map(({ folder, positions }, i) =>
-    [names[i], folder, String(positions.length)].map(quoteCell),
+  const rows = classes.map(({ folder, positions: imagePositions }, i) =>
+    [names[i], folder, String(imagePositions.length)].map(quoteCell),
   )
   return [['class', 'folder', 'images'], ...rows].map((row) => `${row.join()}\n`).join('')
 }

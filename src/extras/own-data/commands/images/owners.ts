@@ -48,8 +48,8 @@ interface OwnerEntry {
   owner: string
 }
 
-const HEADER = ['file', 'owner']
-const EXPECTED = 'expected a table with the columns file and owner, saved as CSV'
+const REQUIRED_COLUMNS = ['file', 'owner']
+const EXPECTED_FORMAT_HINT = 'expected a table with the columns file and owner, saved as CSV'
 
 /**
  * Reads the owners of these files from a CSV table with the columns `file` and `owner`. They are
@@ -124,19 +124,21 @@ function findPathPrefix(file: string, isKnownFile: (file: string) => boolean): s
 async function parseOwnerEntries(text: string): Promise<OwnerEntry[]> {
   const lines = text.split('\n')
   const headerIndex = lines.findIndex((line) =>
-    HEADER.every((name) => splitCellsRoughly(line).map(normalizeColumnName).includes(name)),
+    REQUIRED_COLUMNS.every((name) =>
+      splitCellsRoughly(line).map(normalizeColumnName).includes(name),
+    ),
   )
   if (headerIndex < 0)
     throw new TextError(
       text.trim() === ''
-        ? `is empty; ${EXPECTED}`
-        : `has no line with the names of its columns; ${EXPECTED}`,
+        ? `is empty; ${EXPECTED_FORMAT_HINT}`
+        : `has no line with the names of its columns; ${EXPECTED_FORMAT_HINT}`,
     )
   const { columns, rows } = await parseSmallTable(lines, headerIndex)
-  const [fileColumn, ownerColumn] = HEADER.map((name) =>
+  const [fileColumn, ownerColumn] = REQUIRED_COLUMNS.map((name) =>
     columns.map(normalizeColumnName).indexOf(name),
   )
-  if (rows.length === 0) throw new TextError(`has only a header; ${EXPECTED}`)
+  if (rows.length === 0) throw new TextError(`has only a header; ${EXPECTED_FORMAT_HINT}`)
   return rows.map(({ cells, line }) => {
     const [file, owner] = [cells[fileColumn], cells[ownerColumn]]
     if (!file || !owner)

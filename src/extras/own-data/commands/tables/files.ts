@@ -15,11 +15,11 @@ import type { Table } from '../../tables/table.ts'
 export const TABLE_LOCATION_HELP = `a CSV or Excel file, several with commas between them, a folder of them, or an example: ${exampleTables.map(({ name }) => name).join(', ')}`
 
 /** Node's `openAsBlob` reads the wrong bytes beyond this. */
-const MAX_BYTES = 2 ** 31 - 1
+const MAX_FILE_BYTES = 2 ** 31 - 1
 /** Unsupported spreadsheet formats match too, so that the user is told how to convert them. */
-const SPREADSHEET = /\.(?:csv|tsv|xls[xmb]?|ods|numbers)$/i
+const SPREADSHEET_NAME_PATTERN = /\.(?:csv|tsv|xls[xmb]?|ods|numbers)$/i
 /** Hidden files, and those by which Excel marks a file as open. */
-const HIDDEN = /^(?:\.|~\$)/
+const HIDDEN_NAME_PATTERN = /^(?:\.|~\$)/
 
 /** Returns the example table with this name, unless a file of that name exists. */
 export const findExampleTable = (location: string): ExampleTable | undefined =>
@@ -53,7 +53,7 @@ async function listTableFiles(location: string): Promise<string[]> {
   const entry = await stat(location).catch(() => null)
   if (!entry) {
     const siblingFiles = (await readdir(path.dirname(location)).catch(() => [])).filter((name) =>
-      SPREADSHEET.test(name),
+      SPREADSHEET_NAME_PATTERN.test(name),
     )
     const hint = didYouMean(path.basename(location), [
       ...siblingFiles,
@@ -66,7 +66,7 @@ async function listTableFiles(location: string): Promise<string[]> {
   }
   if (!entry.isDirectory()) return [location]
   const names = (await readdir(location))
-    .filter((name) => SPREADSHEET.test(name) && !HIDDEN.test(name))
+    .filter((name) => SPREADSHEET_NAME_PATTERN.test(name) && !HIDDEN_NAME_PATTERN.test(name))
     .sort(compareNames)
   if (names.length === 0)
     throw new LabError('dataset', `${location} has no file that ends in .csv, .tsv or .xlsx`)
@@ -80,7 +80,7 @@ export async function readTableFile(file: string, options: ReadOptions): Promise
   })
   if (!entry.isFile())
     throw new LabError('dataset', `${file} is no file; expected a CSV or Excel file`)
-  if (entry.size > MAX_BYTES)
+  if (entry.size > MAX_FILE_BYTES)
     throw new LabError(
       'dataset',
       `${file} has more than 2 GB, which is the most that is allowed. Use fewer rows or columns`,

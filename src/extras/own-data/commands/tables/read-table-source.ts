@@ -66,7 +66,7 @@ export async function readTableSource(
         message: `got ${quoteValue(flags.owners)}; allowed only with a single table. Of several, each is an owner's`,
       },
     ])
-  const choice = resolveColumnChoice(flags, fileTables)
+  const columnChoice = resolveColumnChoice(flags, fileTables)
   const findOwnerColumn = (table: Table) =>
     createNameLookup(table.columns)(flags.owners ?? '') as Column
   const ownerNames =
@@ -95,7 +95,7 @@ export async function readTableSource(
     notes.push(`Left out ${formatCountWithNoun(ownerlessCount, 'row')} without an owner.`)
 
   const getRowOwners = hasManyOwners ? readRowOwners : undefined
-  const source = createTableSource(tables, choice, {
+  const source = createTableSource(tables, columnChoice, {
     layout: fixedLayout,
     areOwned: ownerNames !== null || fileTables.length > 1,
     getRowOwners,
@@ -104,7 +104,7 @@ export async function readTableSource(
   return { ...source, notes: [...notes, ...source.notes, ...describeTables(source)] }
 }
 
-/** Returns the different cells of a column, sorted. */
+/** Returns the distinct values of the owner column, sorted. */
 function listOwnerNames(column: Column): string[] {
   if (column.kind === 'category') return column.categories
   if (column.kind === 'number')

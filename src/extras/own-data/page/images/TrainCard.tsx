@@ -42,12 +42,13 @@ export function TrainCard({ onStart }: { onStart(): void }) {
 }
 
 function StartControls({ onStart }: { onStart(): void }) {
+  // `blocker` is a sentence that says why the run cannot start, if it cannot.
   const nextRun = useNextRun(onStart)
-  const { workers, blocker, hints, isWaiting } = nextRun
+  const { workers: workerCount, blocker, hints, isWaiting } = nextRun
   const hasFinishedRun = useLab(
     ({ run }) => run?.config.dataset === 'own' && run.phase === 'finished',
   )
-  let buttonLabel: string = workers > 1 ? words.trainTogether : words.train
+  let buttonLabel: string = workerCount > 1 ? words.trainTogether : words.train
   if (isWaiting) buttonLabel = words.backbone.cancel
   else if (hasFinishedRun) buttonLabel = words.trainAgain
   return (
