@@ -139,8 +139,7 @@ export function apportionSamples(counts: readonly number[], imagesPerWorker: num
 
 /**
  * Loads sample images of each worker's shard, as `images[rank][class]`.
- * @param imagesPerWorker the number of images per worker; by default, each class in the worker's shard gets a
- * few
+ * @param imagesPerWorker without it, each class in the worker's shard gets a few images
  */
 export async function sampleShards(
   settings: PlannedPartition,
