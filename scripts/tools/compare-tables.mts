@@ -30,7 +30,7 @@ for (const split of splits) {
     config,
     backend,
     dataAccess: { sources: [ownDataSource] },
-    brought: shards,
+    userExamples: shards,
     onInsight(insight) {
       if (insight.type === 'models') averaged = insight.averaged
     },

@@ -219,7 +219,7 @@ async function accuracyOf(
     config,
     backend,
     dataAccess: { sources: [ownDataSource] },
-    brought,
+    userExamples: brought,
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged
     },

@@ -163,7 +163,7 @@ export async function simulateInProcess(
     ...recorder,
     run: randomUUID(),
     /** Each worker's shard of the user's own data, if the run has any. */
-    brought: shards,
+    userExamples: shards,
     saved: savedWorkers,
     onProgress: (_, fraction) => progress.showPreparation('workers', fraction),
   })

@@ -35,7 +35,7 @@ const PAUSE_CONFIRMATION_MS = 1_000
 export type WorkerOrder =
   | Omit<
       Extract<WorkerCommand, { type: 'prepare' }>,
-      'datasetsUrl' | 'switchboard' | 'brought' | 'localTabs'
+      'datasetsUrl' | 'switchboard' | 'userExamples' | 'localTabs'
     >
   | Extract<
       WorkerCommand,

@@ -30,7 +30,7 @@ export type SavedWorkers =
   | readonly SimulatedWorkerState[]
   | ((rank: number) => Promise<SimulatedWorkerState>)
 
-export interface SimulationOptions extends Pick<DataRun, 'brought'> {
+export interface SimulationOptions extends Pick<DataRun, 'userExamples'> {
   run: string
   config: RunConfig
   /** By default, there is only the built-in data set. */

@@ -52,7 +52,7 @@ export type WorkerCommand =
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null
       /** This tab's examples in a run with user data. They are sent to no other tab. */
-      brought?: Examples
+      userExamples?: Examples
     }
   /**
    * The saved state for a worker that was prepared with `restored`. With `isMoved`, its vectors are
@@ -68,7 +68,7 @@ export type WorkerCommand =
       /** States to continue from, or the step after which the computer has stored them. */
       saved?: SimulatedWorkerState[] | number
       /** The user's own examples, for each worker. */
-      brought?: Examples[]
+      userExamples?: Examples[]
       /** Store the run now and then while it trains. */
       storing?: boolean
       evaluatesAtStart?: boolean

@@ -147,7 +147,14 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     startingPoint: StartingPoint,
   ): Promise<RunWorker> {
     const { page, resources } = this
-    const { run: runId, self, roster, worker, datasetsUrl, brought: localExamples } = this.command
+    const {
+      run: runId,
+      self,
+      roster,
+      worker,
+      datasetsUrl,
+      userExamples: localExamples,
+    } = this.command
     const commonOptions = this.createCommonOptions()
     const getFaults = () => resources.injectedFaults
     const options: Omit<RunWorkerOptions, 'load'> = {
@@ -176,7 +183,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       ...Array.from({ length: worker }, () => null),
       localExamples,
     ]
-    const dataRun = { ...commonOptions, backend, brought: examplesByWorker }
+    const dataRun = { ...commonOptions, backend, userExamples: examplesByWorker }
     return withData(dataRun, resources.createDataAccess(datasetsUrl), ({ load }) =>
       createRunWorker({ ...options, load }),
     )

@@ -103,7 +103,7 @@ export class Tab {
             datasetsUrl,
             switchboard,
             localTabs: this.coordinator.countLocalWorkers(),
-            brought: localExamples,
+            userExamples: localExamples,
           },
           switchboard ? [switchboard] : [],
         )

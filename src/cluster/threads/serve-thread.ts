@@ -35,7 +35,10 @@ const EVENT_BATCH_MS = 100
 
 /** The workers that a thread is to prepare. */
 export interface ThreadAssignment
-  extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought' | 'evaluatesAtStart'> {
+  extends Pick<
+    SimulationOptions,
+    'run' | 'config' | 'links' | 'userExamples' | 'evaluatesAtStart'
+  > {
   choice: BackendChoice
   /**
    * Whether the workers continue from saved states, which the thread gets from `readSavedWorker`.

@@ -162,7 +162,7 @@ class ThreadedSimulation implements Simulation {
   }
 
   private prepareThreads(): Promise<TrainingFacts>[] {
-    const { run, config, choice, links, saved, brought, evaluatesAtStart } = this.options
+    const { run, config, choice, links, saved, userExamples, evaluatesAtStart } = this.options
     const channels = createChannelMesh(this.threads.length)
     return this.threads.map((thread, i) => {
       const assignment: ThreadAssignment = {
@@ -173,7 +173,7 @@ class ThreadedSimulation implements Simulation {
         evaluatesAtStart,
         isRestored: saved !== undefined,
         // A thread gets only those of the user's own examples that belong to its workers.
-        brought: brought?.map((examples, rank) =>
+        userExamples: userExamples?.map((examples, rank) =>
           this.threadByRank[rank] === i ? examples : null,
         ),
         ports: this.threadByRank.map((otherThread) => channels[i][otherThread]),

@@ -47,7 +47,7 @@ export interface DataRun {
    * The user's own examples for each worker, by its number; null for workers elsewhere. Only data
    * sources read them, and they are sent to no other tab.
    */
-  brought?: readonly (Examples | null)[]
+  userExamples?: readonly (Examples | null)[]
   /** Set if the workers are simulated. It gets their combined progress. */
   simulation?: { onProgress?(stage: string, fraction: number): void }
   signal?: AbortSignal

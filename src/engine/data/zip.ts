@@ -48,8 +48,8 @@ export async function* unpackZip(
   )
 
   /**
-   * Reads ahead, because each file takes three short reads, and an archive may have many thousands
-   * of them.
+   * Reads ahead, because zip.js makes three short reads for each file, and an archive may have many
+   * thousands of files.
    */
   class BufferedReader extends Reader<RangeReadable> {
     override size = archive.size
@@ -86,8 +86,8 @@ export async function* unpackZip(
     )
   }
 
-  // Checksums detect damage, so the deviations from the format that many programs have are
-  // tolerated. Paths are checked below.
+  // Many programs write archives that deviate from the format. That is tolerated, because checksums
+  // still detect damage. Paths are checked below.
   const options = { strictness: 'tolerant', checkCrc32: true, useWebWorkers: false } as const
   const entries = new ZipReader(new BufferedReader(archive), options).getEntriesGenerator()
   let isEmpty = true
@@ -121,6 +121,9 @@ export async function* unpackZip(
   if (isEmpty) throw new LabError('dataset', `${name}: there is nothing in it.`)
 }
 
+const TAR_HEADER_BYTES = 512
+const TAR_SIGNATURE_OFFSET = 257
+
 /** The magic bytes with which archives begin. */
 const SIGNATURES = {
   ZIP: 'PK',
@@ -134,9 +137,12 @@ const SIGNATURES = {
 
 /** Recognizes the usual archives by their first bytes. */
 export async function findArchiveKind(archive: RangeReadable): Promise<string | undefined> {
-  const header = String.fromCharCode(...new Uint8Array(await archive.slice(0, 512).arrayBuffer()))
-  if (header.startsWith('ustar', 257)) return 'tar'
-  return Object.entries(SIGNATURES).find(([, signature]) => header.startsWith(signature))?.[0]
+  const headerBytes = new Uint8Array(await archive.slice(0, TAR_HEADER_BYTES).arrayBuffer())
+  const header = String.fromCharCode(...headerBytes)
+  if (header.startsWith('ustar', TAR_SIGNATURE_OFFSET)) return 'tar'
+  for (const [kind, signature] of Object.entries(SIGNATURES))
+    if (header.startsWith(signature)) return kind
+  return undefined
 }
 
 /**

@@ -31,7 +31,7 @@ export interface SimulatingPage {
   setBusy?(busy: boolean): void
 }
 
-/** Its `saved` is the checkpoint to resume from, and `brought` is the user's own training data. */
+/** Its `saved` is the checkpoint to resume from, and `userExamples` is the user's own training data. */
 type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
 
 /** Training until a step that has already passed pauses at the end of the current round. */
@@ -75,11 +75,11 @@ export class SimulatedRun implements SimulationControls {
   start(
     config: RunConfig,
     savedWorkers?: SimulatedWorkerState[],
-    userExamples?: SimulateCommand['brought'],
+    userExamples?: SimulateCommand['userExamples'],
     { evaluatesAtStart }: Pick<SimulateCommand, 'evaluatesAtStart'> = {},
   ): void {
     const id = bytesToHex(randomBytes(16))
-    this.begin(id, config, { config, saved: savedWorkers, brought: userExamples, evaluatesAtStart })
+    this.begin(id, config, { config, saved: savedWorkers, userExamples, evaluatesAtStart })
     // The run's lock tells other tabs that it is training. The id is new, so the lock is always
     // free.
     void takeRunLock(id).then((releaseLock) => {
@@ -96,7 +96,7 @@ export class SimulatedRun implements SimulationControls {
   continue(
     { run, step }: InterruptedRun,
     releaseLock: () => void,
-    userExamples?: SimulateCommand['brought'],
+    userExamples?: SimulateCommand['userExamples'],
   ): void {
     const [previousBackend] = run.backends
     // A run that was on the CPU stays there, which keeps it bitwise reproducible; `auto` might
@@ -109,7 +109,7 @@ export class SimulatedRun implements SimulationControls {
     this.begin(run.id, run.config, {
       config: { ...run.config, backend },
       saved: step,
-      brought: userExamples,
+      userExamples,
     })
     this.releaseLock = releaseLock
   }
@@ -117,7 +117,7 @@ export class SimulatedRun implements SimulationControls {
   private begin(
     id: string,
     config: RunConfig,
-    command: Pick<SimulateCommand, 'config' | 'saved' | 'brought' | 'evaluatesAtStart'>,
+    command: Pick<SimulateCommand, 'config' | 'saved' | 'userExamples' | 'evaluatesAtStart'>,
   ): void {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)

@@ -27,7 +27,7 @@ const backend = await openBackend(await chooseBackend('simd'))
 /**
  * Runs with a network whose rows are some pixels of the picture, and counts what it is asked for.
  */
-async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
+async function run(input: RunConfigInput, more: { userExamples?: Examples[] } = {}) {
   const counts = { opened: 0, looked: 0, ended: 0 }
   const embed: Embed = async (pictures) => {
     const count = pictures.length / (32 * 32 * 3)
@@ -112,7 +112,7 @@ it('trains on the precomputed embeddings that come with own images', async () =>
   }
   const { summary, counts } = await run(
     { dataset: 'own', classNames: ['a', 'b'], trainImages: 32 },
-    { brought: [own, own] },
+    { userExamples: [own, own] },
   )
   expect([summary.accuracy?.averaged, counts.opened]).toEqual([1, 0])
 })

@@ -52,7 +52,7 @@ it('each synthetic hospital scores better with federated training than alone', {
       config,
       backend: await openBackend(await chooseBackend('simd')),
       dataAccess: { sources: [ownDataSource] },
-      brought: parts.map((part) => encodeTable(part, layout)),
+      userExamples: parts.map((part) => encodeTable(part, layout)),
       onInsight(insight) {
         if (insight.type === 'models') weights = insight.own
       },

@@ -1,5 +1,5 @@
 /*
- * Builds a worker's shard and test set from the user's examples (`brought`, by worker), and
+ * Builds a worker's shard and test set from the user's examples (`userExamples`, by worker), and
  * replaces images by their embeddings in runs that train on top of the frozen pretrained backbone.
  * The progress phase for the embedding is called 'photos'.
  */
@@ -35,7 +35,7 @@ import { computeExamplesFingerprint } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
 export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
-  const { config, brought: examplesByWorker, simulation } = run
+  const { config, userExamples: examplesByWorker, simulation } = run
   const load: DataLoader = findUserData(config)
     ? async (request) => ({
         ...buildWorkerData(request, examplesByWorker?.[request.worker] ?? undefined),

@@ -52,7 +52,7 @@ async function train(brought: (Examples | null)[]) {
     run: 'own',
     config,
     backend,
-    brought,
+    userExamples: brought,
     dataAccess: { sources: [ownDataSource] },
     onInsight: (insight: Insight) => void insights.push(insight),
   }

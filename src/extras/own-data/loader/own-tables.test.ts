@@ -49,7 +49,7 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
     config,
     backend: await openBackend(await chooseBackend('simd')),
     dataAccess: { sources: [ownDataSource] },
-    brought: towns.map((town) => encodeTable(town, layout)),
+    userExamples: towns.map((town) => encodeTable(town, layout)),
     onInsight: (insight: Insight) => void insights.push(insight),
   })
   const { averaged } = insights.filter((insight) => insight.type === 'models').at(-1) ?? {

@@ -46,7 +46,7 @@ async function train(brought: (Examples | null)[]) {
     config,
     backend,
     dataAccess: { sources: [ownDataSource] },
-    brought,
+    userExamples: brought,
     onInsight: (insight: Insight) => void insights.push(insight),
   }
   return { ...(await simulateWithEvents(simulate, options)), insights }

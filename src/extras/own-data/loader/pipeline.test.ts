@@ -51,7 +51,7 @@ async function train(tables: Table[], given: RunConfigInput = {}) {
     run: 'pipeline',
     config,
     dataAccess: { sources: [ownDataSource] },
-    brought: shards,
+    userExamples: shards,
     backend: await openBackend(await chooseBackend('simd')),
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged

@@ -156,7 +156,7 @@ async function trainAlone(
     backend: await openBackend(await chooseBackend('simd')),
     dataAccess: { sources: [ownDataSource] },
     /** The examples of the only worker. */
-    brought: [encodeTable(table, layout)],
+    userExamples: [encodeTable(table, layout)],
     // The worker reports its weights at the end of the run. `own` is its local model.
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.own

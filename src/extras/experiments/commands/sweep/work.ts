@@ -289,7 +289,7 @@ async function executeJob(
         placement.simulate({
           ...recorder,
           run: checkpoint?.run ?? randomUUID(),
-          brought: userData && (await loadShards()),
+          userExamples: userData && (await loadShards()),
           saved:
             checkpoint?.readWorker ?? (await loadImportedWorkers(config, { imported, artifacts })),
           onEvent(event) {

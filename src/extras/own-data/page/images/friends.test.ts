@@ -74,7 +74,10 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
     run: 'friends',
     config,
     dataAccess: { sources: [ownDataSource] },
-    brought: [{ images, labels: new Uint8Array(drawn.length) }, ...buildFriendShards(room, config)],
+    userExamples: [
+      { images, labels: new Uint8Array(drawn.length) },
+      ...buildFriendShards(room, config),
+    ],
     backend: await openBackend(await chooseBackend('simd')),
     onInsight(insight) {
       if (insight.type === 'models') models.push(toTrainedModel(config, insight.averaged))
