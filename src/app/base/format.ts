@@ -25,7 +25,7 @@ export function formatNumber(value: number): string {
   return (magnitude >= 1_000 ? integerFormat : threeDigitFormat).format(value)
 }
 
-const RIGHT_TO_LEFT =
+const RIGHT_TO_LEFT_PATTERN =
   /[\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u
 
 /**
@@ -33,7 +33,7 @@ const RIGHT_TO_LEFT =
  * with it inside an English sentence.
  */
 export const isolateBidi = (name: string) =>
-  RIGHT_TO_LEFT.test(name) ? `\u2068${name}\u2069` : name
+  RIGHT_TO_LEFT_PATTERN.test(name) ? `\u2068${name}\u2069` : name
 
 /** Formats a fraction as a percentage with one decimal: 53.4 %. */
 export const formatPercent = (fraction: number) => `${(fraction * 100).toFixed(1)} %`

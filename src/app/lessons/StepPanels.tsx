@@ -26,7 +26,7 @@ import { listEmbeddableCharts } from '../record/charts/index.ts'
 import { TrackingDiagram } from './TrackingDiagram.tsx'
 import './step-panels.css'
 
-const cards = new Map<string, ComponentType>(
+const cardsByName = new Map<string, ComponentType>(
   Object.entries({
     swarm: Swarm,
     pull: PullCard,
@@ -60,7 +60,7 @@ export default function StepPanels({
   useEffect(() => resetAxes, [runId])
   const charts = listEmbeddableCharts(task, isCrossDevice)
   const panels = names.map((name) => {
-    const Panel = cards.get(name)
+    const Panel = cardsByName.get(name)
     if (Panel) return <Panel key={name} />
     const chart = charts.find((chart) => chart.name === name)
     return (

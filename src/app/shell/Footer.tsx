@@ -61,7 +61,7 @@ function StatusSentence() {
   )
 }
 
-/** Returns a value that changes at once if the topic does, and otherwise only from time to time. */
+/** Returns `value`, but holds each text for `MIN_SENTENCE_MS` unless the topic changes. */
 function useThrottledText(value: string, topic: string): string {
   const [shown, setShown] = useState({ value, topic, atMs: performance.now() })
   useEffect(() => {
@@ -169,22 +169,23 @@ function ExportMenuItems({ run }: { run: ShownRun }) {
   const { saveRun } = useActions()
   const isHost = useLab(({ room }) => isOwnTabHost(room))
   const model = useTrainedModel(run)
-  const owner = isPersonalized(run.config) && model ? run.workers[model.rank].name : undefined
+  const modelOwnerName =
+    isPersonalized(run.config) && model ? run.workers[model.rank].name : undefined
   const canSave = run.phase !== 'preparing' && (run.simulation !== null || isHost) && isActive(run)
-  const { save, unsaveable } = pastRunTexts.checkpoint
+  const { save: saveLabel, unsaveable: whyCannotSave } = pastRunTexts.checkpoint
   return (
     <ExportItems
       getRun={() => getRunOnScreen().run}
       loadRun={async () => getRunOnScreen()}
       model={model}
-      owner={owner}
+      owner={modelOwnerName}
     >
       <Menu.Item
         disabled={!canSave}
-        title={canSave ? undefined : unsaveable}
+        title={canSave ? undefined : whyCannotSave}
         onClick={() => void saveRun().catch(logIgnored('storage', 'saving a checkpoint'))}
       >
-        {save}
+        {saveLabel}
       </Menu.Item>
       <Slot name="modelExports" slotProps={{ config: run.config, model }} />
     </ExportItems>

@@ -74,9 +74,9 @@ export function evaluateBytesFormula(formula: string, setup = referenceSetup): n
         )
       return value
     }
-    const inner = parseSum()
+    const bracketedValue = parseSum()
     tokens.shift()
-    return inner
+    return bracketedValue
   }
   return parseSum()
 }
@@ -91,15 +91,15 @@ export async function measureBytesPerStep(
   setup = referenceSetup,
 ): Promise<number> {
   const workers = Math.min(setup.workers, definition.maxWorkers ?? setup.workers)
-  const { dimension: D, localSteps: K, topK: k } = setup
+  const { dimension, localSteps, topK } = setup
   const hyperparameterSchemas = definition.hyperparameters.shape
   const hyperparameters = definition.hyperparameters.parse({
-    ...('localSteps' in hyperparameterSchemas && { localSteps: K }),
-    ...('resetInterval' in hyperparameterSchemas && { resetInterval: K }),
+    ...('localSteps' in hyperparameterSchemas && { localSteps }),
+    ...('resetInterval' in hyperparameterSchemas && { resetInterval: localSteps }),
   })
-  const compressorContext = { size: D, seed: 1, worker: 0 }
+  const compressorContext = { size: dimension, seed: 1, worker: 0 }
   const compressor = createCompressor(
-    compressorSchema.parse({ id: 'top-k', ratio: k / D }),
+    compressorSchema.parse({ id: 'top-k', ratio: topK / dimension }),
     compressorContext,
   )
   // Returns a pseudorandom value for worker i and coordinate d, so that top-k chooses positions as
@@ -109,13 +109,15 @@ export async function measureBytesPerStep(
     return scaledSine - Math.floor(scaledSine)
   }
   const fillMatrix = (value: (i: number, d: number) => number) =>
-    Array.from({ length: workers }, (_, i) => Array.from({ length: D }, (_, d) => value(i, d)))
+    Array.from({ length: workers }, (_, i) =>
+      Array.from({ length: dimension }, (_, d) => value(i, d)),
+    )
   let sentBytes = 0
   await runQuadratic(
     {
       workers,
-      dimension: D,
-      steps: K,
+      dimension,
+      steps: localSteps,
       problem: {
         curvature: fillMatrix(() => 1),
         minimizer: fillMatrix((i, d) => pseudorandom(i, d) - 0.5),
@@ -130,14 +132,14 @@ export async function measureBytesPerStep(
           workers,
         ),
       ],
-      learningRate: new Array<number>(K).fill(0.1),
+      learningRate: new Array<number>(localSteps).fill(0.1),
       weightDecay: 0,
-      initial: new Array<number>(D).fill(0),
+      initial: new Array<number>(dimension).fill(0),
     },
     backend,
     async (_, workerStates) => {
       sentBytes = workerStates.reduce((sum, worker) => sum + worker.sentPayloadBytes(), 0)
     },
   )
-  return sentBytes / workers / K
+  return sentBytes / workers / localSteps
 }

@@ -80,8 +80,15 @@ function downloadBackbone(
   findStoredBackbone: () => Promise<Uint8Array | null>,
 ): Promise<Uint8Array> {
   const file = path.join(downloadsFolder, publishedFile.fileName)
-  const use = () => packAndStore(file, options).finally(() => rm(file, { force: true }))
-  const sources = [{ folder: downloadsFolder, files: [applyHuggingFaceMirror(publishedFile)], use }]
+  const packDownloadedFile = () =>
+    packAndStore(file, options).finally(() => rm(file, { force: true }))
+  const sources = [
+    {
+      folder: downloadsFolder,
+      files: [applyHuggingFaceMirror(publishedFile)],
+      use: packDownloadedFile,
+    },
+  ]
   return downloadFromBestSource({ ...options, sources, findResult: findStoredBackbone }).catch(
     (cause: unknown) => {
       options.signal?.throwIfAborted()
@@ -103,11 +110,11 @@ function downloadBackbone(
  */
 export async function loadBackbone(signal?: AbortSignal): Promise<Uint8Array> {
   if (await hasBackbone()) return ensureBackbone({ signal })
-  const line = createProgressLine(backbone.title)
+  const progressLine = createProgressLine(backbone.title)
   const packedBytes = await ensureBackbone({
     signal,
-    onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
+    onProgress: ({ stage, fraction, detail }) => progressLine.update(stage, fraction, detail),
   })
-  line.finish(`ready (${backbone.credit})`)
+  progressLine.finish(`ready (${backbone.credit})`)
   return packedBytes
 }

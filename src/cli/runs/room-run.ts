@@ -61,7 +61,7 @@ export type RecoveryOutcome =
 
 /** The controls of a room that this process has opened. */
 export interface RoomController {
-  /** @param isRestored whether each worker waits for its state */
+  /** @param isRestored whether each worker waits to be given its saved state */
   start(isRestored: boolean): unknown
   /**
    * Returns the run once it exists, with the metrics since the last call. Throws if it has failed.
@@ -91,23 +91,24 @@ export async function runInRoom(
   room: RoomController,
   config: RunConfig,
   listener: RoomListener,
-  saved?: SavedWorkers,
+  savedWorkers?: SavedWorkers,
 ): Promise<RunSummary> {
   const saveCheckpoint =
     listener.onSave && (async () => listener.onSave?.(collectWorkerStates(room, config)))
   const recoveryNotes: string[] = []
-  let restoreReadyWorkers = createWorkerRestorer(room, config, saved)
+  let restoreReadyWorkers = createWorkerRestorer(room, config, savedWorkers)
   const forwardEvents = createEventForwarder(config, listener)
   let checkpointState: CheckpointState = {
     name: 'training',
     saveAtMs: performance.now() + CHECKPOINT_INTERVAL.minMs,
   }
-  await room.start(saved !== undefined)
+  await room.start(savedWorkers !== undefined)
   for (; ; await sleep(POLL_MS)) {
     const recovery = await room.recoverIfCrashed?.()
     if (recovery) {
-      const origin = recovery.step === 0 ? 'its start' : `its checkpoint at step ${recovery.step}`
-      const note = `A tab crashed. All tabs were opened again, and the run went on from ${origin}.`
+      const restartPoint =
+        recovery.step === 0 ? 'its start' : `its checkpoint at step ${recovery.step}`
+      const note = `A tab crashed. All tabs were opened again, and the run went on from ${restartPoint}.`
       recoveryNotes.push(note)
       listener.onRecovery?.(note)
       checkpointState = {
@@ -147,10 +148,10 @@ export async function advanceCheckpointState(
   isInterrupted: boolean,
   saveCheckpoint?: () => Promise<unknown>,
 ): Promise<[CheckpointState, RunCommand?]> {
-  const stop: [CheckpointState, RunCommand] = [{ name: 'stopping' }, 'stop']
+  const stopTransition: [CheckpointState, RunCommand] = [{ name: 'stopping' }, 'stop']
   const nowMs = performance.now()
   if (state.name === 'stopping') return [state]
-  if (!saveCheckpoint || phase === 'preparing') return isInterrupted ? stop : [state]
+  if (!saveCheckpoint || phase === 'preparing') return isInterrupted ? stopTransition : [state]
   // A pause that somebody else has asked for leads to a checkpoint only if this process is
   // interrupted.
   if (phase === 'paused' && (state.name === 'pausing' || isInterrupted)) {
@@ -159,11 +160,11 @@ export async function advanceCheckpointState(
     const costMs = performance.now() - nowMs + POLL_MS
     const intervalMs = Math.min(maxMs, Math.max(minMs, costFactor * costMs))
     return isInterrupted
-      ? stop
+      ? stopTransition
       : [{ name: 'training', saveAtMs: performance.now() + intervalMs }, 'resume']
   }
   if (state.name === 'pausing')
-    return isInterrupted && nowMs - state.sinceMs > PAUSE_TIMEOUT_MS ? stop : [state]
+    return isInterrupted && nowMs - state.sinceMs > PAUSE_TIMEOUT_MS ? stopTransition : [state]
   return phase === 'running' && (isInterrupted || nowMs > state.saveAtMs)
     ? [{ name: 'pausing', sinceMs: nowMs }, 'pause']
     : [state]
@@ -176,14 +177,16 @@ export async function advanceCheckpointState(
 function createWorkerRestorer(
   room: RoomController,
   { workers }: RunConfig,
-  saved?: SavedWorkers,
+  savedWorkers?: SavedWorkers,
 ): () => Promise<void> {
-  let nextRank = saved ? 0 : workers
+  let nextRank = savedWorkers ? 0 : workers
   return async () => {
     for (; nextRank < workers; nextRank++) {
       const member = await findMemberWithWorker(room, nextRank)
       if (!member) return
-      await member.restoreOwn((await readSavedWorker(saved, nextRank)) as SimulatedWorkerState)
+      await member.restoreOwn(
+        (await readSavedWorker(savedWorkers, nextRank)) as SimulatedWorkerState,
+      )
     }
   }
 }
@@ -231,10 +234,10 @@ async function* collectWorkerStates(
   room: RoomController,
   { workers }: RunConfig,
 ): AsyncGenerator<SimulatedWorkerState> {
-  let steps: number | undefined
+  let commonStepCount: number | undefined
   for (let rank = 0; rank < workers; rank++) {
     const member = await findMemberWithWorker(room, rank)
-    const worker = await Promise.race([
+    const workerState = await Promise.race([
       member?.saveOwn(),
       sleep(PAUSE_TIMEOUT_MS, null, { ref: false }),
     ]).catch((error) => {
@@ -242,11 +245,11 @@ async function* collectWorkerStates(
         `no checkpoint was written, because worker ${rank} could not be read (${getErrorMessage(error).split('\n')[0]}); an earlier one stays`,
       )
     })
-    steps ??= worker?.steps
-    if (!worker || worker.steps !== steps)
+    commonStepCount ??= workerState?.steps
+    if (!workerState || workerState.steps !== commonStepCount)
       throw new CheckpointSkipped(
         `no checkpoint was written, because worker ${rank} is away; an earlier one stays`,
       )
-    yield worker
+    yield workerState
   }
 }

@@ -99,10 +99,11 @@ export class DeviceLoader {
       worker,
       data,
       previewIndices,
-      start,
+      start: initialParameters,
       distanceOrigin,
       toFileWeights,
     } = this.options
+    // The full runner has all tensors, including personal and frozen ones.
     const fullRunner = this.backend.runner(this.options.model)
     // DP-SGD computes the gradient of one example at a time.
     const selfTest = await fullRunner.prepare(
@@ -119,7 +120,7 @@ export class DeviceLoader {
           this.backend,
           fullRunner,
           config,
-          start,
+          initialParameters,
           savedState.personal ?? (await this.personal?.saveOrUseLastCopy()),
         )
       : undefined
@@ -128,7 +129,7 @@ export class DeviceLoader {
     const { model } = runner
     const memory = new Memory(runner.space, savedState.algorithm)
     if (savedState.modelState) runner.state?.write(savedState.modelState)
-    const layout = {
+    const compressorContext = {
       size: model.size,
       tensors: model.parameters.map(({ size }) => size),
       seed: config.seed,
@@ -141,11 +142,12 @@ export class DeviceLoader {
       {
         model: memory.vector(MODEL_VECTOR_NAME),
         memory,
-        ...createWorkerCompressors(config, layout),
+        ...createWorkerCompressors(config, compressorContext),
         optimizer: config.optimizer,
         weightDecay: config.weightDecay,
         ...listOptimizerTensors(model, getRunBehavior(config)),
         isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
+        /** the share of gossip's change to the model that quasi-global momentum adds */
         pull: choosePull(config),
         steps: config.steps,
       },
@@ -176,6 +178,7 @@ export class DeviceLoader {
       lastEvaluatedModels: savedState.evaluated,
     })
     const { backend } = this
+    // Sketches are small random projections of the worker's vectors, for the dashboard.
     const sketcher =
       algorithm.model.sketchInto && !findReasonAgainstSketches(config)
         ? new Sketcher(this.options, algorithm, backend, memory)
@@ -219,7 +222,10 @@ export class DeviceLoader {
     }
   }
 
-  /** Continues the worker on another device after a loss, with the last copy of its model. */
+  /**
+   * Continues the worker on another device after its device was lost, with the last copy of its
+   * model.
+   */
   async reopen(lastSnapshot: Snapshot): Promise<DeviceObjects> {
     if (this.backend.reopen) this.backend = await this.backend.reopen()
     return (await this.open(createStateFromModel(lastSnapshot))).device

@@ -8,7 +8,7 @@ import type { VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { addressToEach, createDenseArray, expectLike, listOtherRanks, type Round } from './round.ts'
 
-const token = [createDenseArray('evaluation', new Float32Array(1))]
+const tokenArrays = [createDenseArray('evaluation', new Float32Array(1))]
 const NO_VALUES = new Float32Array()
 
 /** A dense float32 array of which only the size is known. */
@@ -23,14 +23,17 @@ export const createPlaceholder = ({
   message: { kind: 'dense', size, values: NO_VALUES },
 })
 
-/** Wraps a round so that it sends tokens in place of arrays, and returns placeholders. */
+/**
+ * Wraps a round so that it sends tokens in place of arrays. For each sender, it returns
+ * placeholders of the arrays that `expect` describes.
+ */
 export const createDryRound = (round: Round): Round => ({
   ...round,
   async exchange({ send, from, expect }) {
     await round.exchange({
-      send: addressToEach([...send.keys()], token),
+      send: addressToEach([...send.keys()], tokenArrays),
       from,
-      expect: expectLike(token),
+      expect: expectLike(tokenArrays),
       countedAs: [...send.values()],
     })
     return new Map(
@@ -49,9 +52,9 @@ export const createDryRound = (round: Round): Round => ({
 export async function exchangeWithServer(
   round: Round,
   arrays: FrameArray[],
-  ranks?: readonly number[],
+  participatingRanks?: readonly number[],
 ): Promise<void> {
-  const takesPart = (rank: number) => ranks?.includes(rank) ?? true
+  const takesPart = (rank: number) => participatingRanks?.includes(rank) ?? true
   const isServer = round.rank === 0
   const clientRanks = isServer ? listOtherRanks(round) : []
   const serverRanks = isServer ? [] : [0]

@@ -77,8 +77,8 @@ export function useSamples(
         // A failure is reported elsewhere in the card, so only the images are left out here.
         () => show(NO_SAMPLES),
       )
-    // Generating Shapes-10, or fetching a few images for each worker, is fast enough to follow a
-    // slider.
+    // Generating the built-in Shapes-10 data set, or fetching a few images for each worker, is fast
+    // enough to follow a slider.
     const isQuick = partition.dataset === 'shapes10' || imagesPerWorker !== undefined
     const timer = setTimeout(fetchSamples, isQuick ? 0 : DEBOUNCE_MS)
     return () => {
@@ -86,8 +86,8 @@ export function useSamples(
       clearTimeout(timer)
     }
   }, [partitionJson, imagesPerWorker])
-  const ownSamples = useOwnSamples(run?.id, isUserData && isEnabled ? config : null)
-  return isUserData ? ownSamples : samples
+  const userDataSamples = useOwnSamples(run?.id, isUserData && isEnabled ? config : null)
+  return isUserData ? userDataSamples : samples
 }
 
 /**
@@ -125,9 +125,9 @@ function groupByClass(
   { images, labels }: ExampleImages['own'],
   classCount: number,
 ): Uint8Array[][] {
-  const imageBytes = images.length / labels.length
+  const bytesPerImage = images.length / labels.length
   const imagesByClass: Uint8Array[][] = Array.from({ length: classCount }, () => [])
   for (const [i, label] of labels.entries())
-    imagesByClass[label]?.push(images.subarray(i * imageBytes, (i + 1) * imageBytes))
+    imagesByClass[label]?.push(images.subarray(i * bytesPerImage, (i + 1) * bytesPerImage))
   return imagesByClass
 }

@@ -64,26 +64,26 @@ function getOrCreate(
  * @param isOwnServer whether the signaling server is the one that serves these pages
  */
 export function resolveRoom(
-  address: URL,
+  pageUrl: URL,
   requestedRoom: RoomAddress,
   isOwnServer: boolean,
   storage: KeyValueStorage = browserStorage,
 ): RoomAddress & { isHome: boolean } {
-  const home = findHomeRoom(address, isOwnServer, storage)
-  const isLobbyExplicit = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(address.href)
+  const home = findHomeRoom(pageUrl, isOwnServer, storage)
+  const isLobbyExplicit = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(pageUrl.href)
   const namesNoRoom =
     requestedRoom.room === DEFAULT_ROOM && requestedRoom.secret === '' && !isLobbyExplicit
   const { room, secret } = namesNoRoom ? home : requestedRoom
   return { room, secret, isHome: room === home.room && secret === home.secret }
 }
 
-function findHomeRoom(address: URL, isOwnServer: boolean, storage: KeyValueStorage): RoomAddress {
+function findHomeRoom(pageUrl: URL, isOwnServer: boolean, storage: KeyValueStorage): RoomAddress {
   // On a signaling server that other sites use too, a room code could be guessed. The home is then
   // the default room (the lobby) with a random secret.
   if (!isOwnServer) return { room: DEFAULT_ROOM, secret: getOrCreate(storage, storageKeys.secret) }
   // On the server's own computer, all browsers share the lobby, so that scripts with several
   // browsers form one cluster.
-  if (LOOPBACK_HOST_PATTERN.test(address.hostname)) return { room: DEFAULT_ROOM, secret: '' }
+  if (LOOPBACK_HOST_PATTERN.test(pageUrl.hostname)) return { room: DEFAULT_ROOM, secret: '' }
   const roomCode = getOrCreate(storage, storageKeys.home, () => generateRoomCode('home'))
   return { room: roomCode, secret: '' }
 }
@@ -156,6 +156,7 @@ export function publishActivity({ coordinator }: Tab): void {
   })
 }
 
+/** Returns what to tell the server, which uses it to suggest rooms. `front` is the start page. */
 function describePresence(state: LabState): Presence['doing'] {
   const { screen, room, run, lesson } = state
   if (screen === 'front' || room.locked || lesson || hasExtraBegun(state) || findActivity(state))
@@ -167,10 +168,10 @@ function describePresence(state: LabState): Presence['doing'] {
  * Keeps the server informed of what this tab is doing. The server may answer with a room of other
  * people. The user is invited to join that room only once, when the page opens.
  */
-export function announcePresence(address: URL, { room }: Tab): void {
+export function announcePresence(pageUrl: URL, { room }: Tab): void {
   const browser = getOrCreate(browserStorage, storageKeys.browser)
   const sendPresence = (presence: Presence['doing']) =>
-    postPresence(address, {
+    postPresence(pageUrl, {
       tab: room.selfId,
       browser,
       room: useLab.getState().room.name,

@@ -48,6 +48,7 @@ import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.
 interface PaperFlags extends MachineFlags {
   scale: Scale
   seeds?: number
+  /** the value of `--max-seeds` */
   mostSeeds?: number
   out: string
   /** a folder with summaries of finished runs, which are not computed again */
@@ -148,19 +149,23 @@ export function paperCommand(): Command {
 
 /** Returns how many seeds each row starts with, and how many an undecided comparison may get. */
 function countSeeds(claim: Claim, { scale, seeds, mostSeeds }: PaperFlags) {
-  const defaults = getDefaultSeedCounts(claim, scale)
-  const initialCount = seeds ?? Math.min(defaults.first, mostSeeds ?? Number.POSITIVE_INFINITY)
-  return { initialCount, maxCount: Math.max(initialCount, mostSeeds ?? seeds ?? defaults.most) }
+  const defaultSeedCounts = getDefaultSeedCounts(claim, scale)
+  const initialCount =
+    seeds ?? Math.min(defaultSeedCounts.first, mostSeeds ?? Number.POSITIVE_INFINITY)
+  return {
+    initialCount,
+    maxCount: Math.max(initialCount, mostSeeds ?? seeds ?? defaultSeedCounts.most),
+  }
 }
 
 /** Prints all claims, and how long it takes to test each on this machine. */
 async function printClaims(threads: number): Promise<void> {
-  const speeds = new Map<string, RunSpeed>()
+  const speedCache = new Map<string, RunSpeed>()
   for (const claim of claims) {
     process.stdout.write(`${claim.name} (${claim.paper})\n  ${claim.statement}.\n`)
     for (const scale of listClaimScales(claim)) {
       const plan = planClaim(claim, scale, getDefaultSeedCounts(claim, scale).first)
-      const time = formatRoughDuration(await estimateSeconds(plan, threads, speeds))
+      const time = formatRoughDuration(await estimateSeconds(plan, threads, speedCache))
       process.stdout.write(
         `  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`,
       )
@@ -173,6 +178,7 @@ async function testClaims(selectedClaims: readonly Claim[], flags: PaperFlags): 
   for (const claim of selectedClaims) {
     process.stdout.write(await testClaim(claim, flags, signal))
     if (signal.aborted) {
+      /** 130 is the exit code of a process that Ctrl+C has ended. */
       process.exitCode = 130
       return
     }
@@ -186,7 +192,7 @@ async function testClaims(selectedClaims: readonly Claim[], flags: PaperFlags): 
 async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
   const { out, scale, known: knownFolder, only: rowFilter = [] } = flags
   const { initialCount, maxCount } = countSeeds(claim, flags)
-  const seeds = new SeedCounts(initialCount, maxCount)
+  const seedCounts = new SeedCounts(initialCount, maxCount)
   const knownFlag = knownFolder ? ` --known ${quoteShellWord(knownFolder)}` : ''
   const onlyFlag =
     rowFilter.length > 0
@@ -195,7 +201,11 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
   const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${initialCount} --max-seeds ${maxCount} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
   for (;;) {
     const knownRuns = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
-    const plan = planSelectedRuns(claim, scale, { seeds, only: rowFilter, known: knownRuns })
+    const plan = planSelectedRuns(claim, scale, {
+      seeds: seedCounts,
+      only: rowFilter,
+      known: knownRuns,
+    })
     const summary = await runSweep({
       ...flags,
       plan,
@@ -206,7 +216,7 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
     })
     if (knownFolder) await writeKnownSummary(knownFolder, summary)
     const { comparisonResults, speedups, verdict } = evaluateClaim(claim, summary)
-    if (!signal.aborted && seeds.addSeeds(comparisonResults, summary.table)) continue
+    if (!signal.aborted && seedCounts.addSeeds(comparisonResults, summary.table)) continue
     const details = claim.benchmark
       ? [...listBenchmarkRows(claim, summary).map(formatBenchmarkLine), claim.benchmark.differences]
       : [

@@ -17,10 +17,10 @@ import { readSweepSummary } from '../sweep/sweep-summary.ts'
  * Writes the events of a run, or of all finished runs of a sweep, each into a folder of its own.
  * @throws ConfigError, ResultsError
  */
-export async function writeTensorBoard(source: string, out: string): Promise<void> {
-  const runs = await listMetricFiles(source)
+export async function writeTensorBoard(sourcePath: string, outputFolder: string): Promise<void> {
+  const runs = await listMetricFiles(sourcePath)
   const folders = nameTensorboardFolders(runs.map(({ name }) => name)).map((name) =>
-    path.join(out, name),
+    path.join(outputFolder, name),
   )
   for (const [i, { file }] of runs.entries()) {
     // This also checks the whole file before anything is written.
@@ -37,18 +37,21 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
       )
     } catch (error) {
       throw new ResultsError(
-        `--tensorboard got ${JSON.stringify(out)}, which cannot be written (${getErrorMessage(error)})`,
+        `--tensorboard got ${JSON.stringify(outputFolder)}, which cannot be written (${getErrorMessage(error)})`,
       )
     }
     process.stderr.write(`${i + 1} of ${runs.length}: ${folders[i]}\n`)
   }
-  process.stderr.write(`to look at it: tensorboard --logdir ${quoteShellWord(out)}\n`)
+  process.stderr.write(`to look at it: tensorboard --logdir ${quoteShellWord(outputFolder)}\n`)
 }
 
-async function listMetricFiles(source: string): Promise<{ name: string; file: string }[]> {
-  const [summaryPath, runsFolder] = ['summary.json', 'runs'].map((name) => path.join(source, name))
+/** Lists the metrics files at a path: one for a run, or one for each finished run of a sweep. */
+async function listMetricFiles(sourcePath: string): Promise<{ name: string; file: string }[]> {
+  const [summaryPath, runsFolder] = ['summary.json', 'runs'].map((name) =>
+    path.join(sourcePath, name),
+  )
   if (!existsSync(summaryPath) || !existsSync(runsFolder)) {
-    const file = await findMetricsFile(source)
+    const file = await findMetricsFile(sourcePath)
     const { dir, name } = path.parse(path.resolve(file))
     return [{ name: name === 'metrics' ? path.basename(dir) : name, file }]
   }
@@ -59,7 +62,7 @@ async function listMetricFiles(source: string): Promise<{ name: string; file: st
     throw new ConfigError([
       {
         field: 'lab export',
-        message: `got ${JSON.stringify(source)}; allowed: a sweep with a finished run`,
+        message: `got ${JSON.stringify(sourcePath)}; allowed: a sweep with a finished run`,
       },
     ])
   return runs.map(({ key, purpose, settings }) => ({

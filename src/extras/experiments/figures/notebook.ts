@@ -13,6 +13,7 @@ import { buildMethodFigure, listSweepMethods, type Method } from './methods.ts'
 export interface NotebookRun extends PastRun {
   /** names its folder in `runs` */
   id: string
+  /** the name of the run's line in the figure; runs that differ only in their seed share it */
   method: string
   /** the hash of the averaged model's parameters; null if unknown */
   parametersSha256: string | null
@@ -28,8 +29,9 @@ interface LabCommand {
 /** The notebook of a single run. */
 export const buildRunNotebook = (
   run: NotebookRun,
-  { title, ...lab }: LabCommand & { title: string },
-): string => buildNotebook(title, [run], [{ name: run.method, config: run.config, runs: [] }], lab)
+  { title, ...labCommand }: LabCommand & { title: string },
+): string =>
+  buildNotebook(title, [run], [{ name: run.method, config: run.config, runs: [] }], labCommand)
 
 /**
  * The notebook of a sweep; null if its summary.json, from an earlier release, does not have the
@@ -37,7 +39,7 @@ export const buildRunNotebook = (
  */
 export function buildSweepNotebook(
   { name, table, runs }: SweepSummary,
-  lab: LabCommand = {},
+  labCommand: LabCommand = {},
 ): string | null {
   const methods = listSweepMethods({ table, runs })
   const notebookRuns = methods.flatMap(({ name: method, config, runs }) =>
@@ -53,7 +55,7 @@ export function buildSweepNotebook(
   )
   return notebookRuns.length === 0 || notebookRuns.includes(null)
     ? null
-    : buildNotebook(name, notebookRuns as NotebookRun[], methods, lab)
+    : buildNotebook(name, notebookRuns as NotebookRun[], methods, labCommand)
 }
 
 function buildNotebook(
@@ -91,12 +93,12 @@ from pathlib import Path
 lab = ${toPython(folder)}  # the folder in which you start the lab; change it if this notebook lies elsewhere
 start = ${toPython(startCommand.split(' '))}
 runs = ${toPython(
-        repetitions.map(({ run, words }) => ({
+        repetitions.map(({ run, words: commandWords }) => ({
           method: run.method,
           seed: run.config.seed,
           folder: run.id.replace(/[^\w-]/g, '-'),
           sha256: run.parametersSha256,
-          words,
+          words: commandWords,
         })),
       )}
 
@@ -163,15 +165,15 @@ const lineStyles = figureColors.map((color, i) => [
 
 /** The settings that all runs share. */
 function findSharedSettings(runs: readonly NotebookRun[]): object {
-  const [first, ...others] = runs.map(({ config }): [string, unknown][] =>
+  const [firstSettings, ...others] = runs.map(({ config }): [string, unknown][] =>
     Object.entries(toStoredConfig(config)),
   )
-  const serialized = others.map(
+  const otherSettingsJson = others.map(
     (settings) => new Map(settings.map(([name, value]) => [name, JSON.stringify(value)])),
   )
   return Object.fromEntries(
-    first.filter(([name, value]) =>
-      serialized.every((other) => other.get(name) === JSON.stringify(value)),
+    firstSettings.filter(([name, value]) =>
+      otherSettingsJson.every((other) => other.get(name) === JSON.stringify(value)),
     ),
   )
 }

@@ -27,7 +27,7 @@ export interface ModelCaseFiles {
   manifest: unknown
   weights: Float32Array
   grads: Float32Array
-  /** Normalized images, [batch, height, width, channels] as in CIFAR. */
+  /** Normalized CIFAR-sized images, [batch, height, width, channels]. */
   images: Float32Array
   /** Content of logits.json. */
   logits: unknown
@@ -166,7 +166,7 @@ async function compareActivations(
   { activations, tolerance }: ModelCaseManifest,
 ): Promise<ErrorMeasure[]> {
   const measures: ErrorMeasure[] = []
-  for (const { name, mean, l2 } of activations) {
+  for (const { name, mean: expectedMean, l2: expectedNorm } of activations) {
     const nodeCount = model.nodes.findIndex((node) => node.name === name) + 1
     if (nodeCount === 0)
       throw new Error(`the model case asks for ${name}, and ${model.name} has no node of that name`)
@@ -178,12 +178,14 @@ async function compareActivations(
     measures.push(
       {
         name: `norm of ${name}`,
-        error: computeRelativeDifference(Math.sqrt(sumOfSquares), l2),
+        error: computeRelativeDifference(Math.sqrt(sumOfSquares), expectedNorm),
         tolerance: tolerance.activation,
       },
       {
         name: `mean of ${name}`,
-        error: (Math.abs(sum / values.length - mean) * Math.sqrt(values.length)) / l2,
+        /** The mean may be near zero, so its error is relative to the root mean square. */
+        error:
+          (Math.abs(sum / values.length - expectedMean) * Math.sqrt(values.length)) / expectedNorm,
         tolerance: tolerance.activation,
       },
     )
@@ -198,16 +200,18 @@ function compareGradients(
   tolerance: ModelCaseManifest['tolerance'],
 ): ErrorMeasure[] {
   return model.parameters.flatMap(({ name, offset, size }) => {
-    const [a, b] = [gradient, expected].map((values) => values.subarray(offset, offset + size))
+    const [actualPart, expectedPart] = [gradient, expected].map((values) =>
+      values.subarray(offset, offset + size),
+    )
     return [
       {
         name: `gradient of ${name}`,
-        error: computeRelativeL2Error(a, b),
+        error: computeRelativeL2Error(actualPart, expectedPart),
         tolerance: tolerance.gradRel,
       },
       {
         name: `largest gradient of ${name}`,
-        error: computeRelativeMaxError(a, b),
+        error: computeRelativeMaxError(actualPart, expectedPart),
         tolerance: tolerance.gradMax,
       },
     ]
@@ -258,7 +262,7 @@ async function compareSgdLosses(
   { runner, x, g, batch }: CaseContext,
   start: SgdStart,
   { lr, momentum, weightDecay, steps }: SgdSettings,
-  losses: number[],
+  expectedLosses: number[],
   tolerances: number[],
 ): Promise<ErrorMeasure[]> {
   const momentumBuffer = runner.space.zeros()
@@ -266,7 +270,7 @@ async function compareSgdLosses(
   g.write(start.gradient)
   const compareLoss = (step: number, loss: number): ErrorMeasure => ({
     name: `${name} loss after ${step} steps`,
-    error: computeRelativeDifference(loss, losses[step]),
+    error: computeRelativeDifference(loss, expectedLosses[step]),
     tolerance: tolerances[step],
   })
   const measures = [compareLoss(0, start.loss)]
@@ -322,7 +326,9 @@ export const manifestSchema = z.object({
   tolerance: z.object({
     loss: z.number(),
     logits: z.number(),
+    /** for the relative L2 error of a tensor's gradient */
     gradRel: z.number(),
+    /** for the relative maximum error of a tensor's gradient */
     gradMax: z.number(),
     activation: z.number(),
     runningMean: z.number().default(0),

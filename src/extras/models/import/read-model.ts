@@ -67,24 +67,24 @@ async function parseAndCheckModel(
     throw createImportError(`has ${bytes.length} bytes; allowed: ${MAX_ONNX_BYTES}`)
   const file = readOnnxFile(bytes)
   const input = findModelInput(file)
-  const facts = findTrainingFacts(file)
+  const trainingFacts = findTrainingFacts(file)
   if (file.opset < 13)
-    throw createImportError(`has opset ${file.opset}; allowed: 13 and newer${facts.advice}`)
+    throw createImportError(`has opset ${file.opset}; allowed: 13 and newer${trainingFacts.advice}`)
   await addExternalData(file.initializers, readExternalFile)
   const { steps, createdTensors, notes } = translateOnnxGraph(
     file,
     input,
-    findLogitsOutput(file, facts),
-    facts,
+    findLogitsOutput(file, trainingFacts),
+    trainingFacts,
   )
   const graph: LayerGraph = {
     file: name.slice(-200),
     normalization,
     input: input.image,
     steps,
-    ...findUntrainedTensors(file, steps, facts),
+    ...findUntrainedTensors(file, steps, trainingFacts),
   }
-  const classes = checkTrainable(graph, facts)
+  const classCount = checkTrainable(graph, trainingFacts)
   const tensorsByName = new Map(
     [...file.initializers, ...createdTensors].map((tensor) => [tensor.name, tensor]),
   )
@@ -99,21 +99,21 @@ async function parseAndCheckModel(
     const [, shape] = tensor
     offset += computeProduct(shape)
   }
-  if (facts.witness) {
+  if (trainingFacts.witness) {
     const witnessBackend = backend ?? (await openBackend(await chooseBackend('simd')))
-    const { logits, gradient } = await checkWitness(
-      facts.witness,
-      { ...input, graph, classes, readWeights },
+    const { logits: logitsError, gradient: gradientError } = await checkWitness(
+      trainingFacts.witness,
+      { ...input, graph, classes: classCount, readWeights },
       witnessBackend,
     )
     notes.unshift(
-      `${name} matches PyTorch ${facts.witness.torch}: the relative error is ${logits.toExponential(0)} in the logits, and ${gradient.toExponential(0)} in the worst gradient.`,
+      `${name} matches PyTorch ${trainingFacts.witness.torch}: the relative error is ${logitsError.toExponential(0)} in the logits, and ${gradientError.toExponential(0)} in the worst gradient.`,
     )
   }
   return {
     graph,
     values,
-    notes: [...facts.listNotes(steps), ...describeUntrainedTensors(graph), ...notes],
+    notes: [...trainingFacts.listNotes(steps), ...describeUntrainedTensors(graph), ...notes],
   }
 }
 
@@ -130,9 +130,9 @@ function findUntrainedTensors(
   const frozenNames = steps.flatMap((step) => {
     // BatchNorm's last two tensors are its running statistics.
     // They are frozen if its momentum (`follow`) is 0.
-    const isInEval = step.op === 'batch-norm' && step.follow === 0
+    const areStatisticsFrozen = step.op === 'batch-norm' && step.follow === 0
     const names = (step.tensors ?? []).map(([name]) => name)
-    return names.filter((name, i) => (i < 2 ? isFrozen(name) : isInEval))
+    return names.filter((name, i) => (i < 2 ? isFrozen(name) : areStatisticsFrozen))
   })
   const unusedTensors = initializers
     .filter(({ name }) => stateDictNames.has(name) && !usedNames.has(name))
@@ -160,21 +160,22 @@ function describeUntrainedTensors({
 
 /** Checks that the lab can build and train the graph, and returns its number of classes. */
 function checkTrainable(graph: LayerGraph, { advice, areTiesKnown }: TrainingFacts): number {
-  const layers = JSON.stringify(graph)
-  const { steps, characters } = IMPORT_LIMITS
-  if (graph.steps.length > steps || layers.length > characters)
+  const graphJson = JSON.stringify(graph)
+  const { steps: maxLayers, characters: maxCharacters } = IMPORT_LIMITS
+  if (graph.steps.length > maxLayers || graphJson.length > maxCharacters)
     throw createImportError(
-      `has ${graph.steps.length} layers, which take ${layers.length} characters; allowed: ${steps} and ${characters}`,
+      `has ${graph.steps.length} layers, which take ${graphJson.length} characters; allowed: ${maxLayers} and ${maxCharacters}`,
     )
-  const layouts = new Map<string, string>()
-  for (const [name, , order] of graph.steps.flatMap(({ tensors = [] }) => tensors)) {
-    if (layouts.has(name) && !areTiesKnown)
+  const axisOrderByTensor = new Map<string, string>()
+  for (const [name, , axisOrder] of graph.steps.flatMap(({ tensors = [] }) => tensors)) {
+    // A tensor may be used twice only if the file says which weights are tied on purpose.
+    if (axisOrderByTensor.has(name) && !areTiesKnown)
       throw createImportError(
         `uses ${quoteValue(name)} in several layers, which its exporter may have merged${advice}`,
       )
-    if ((layouts.get(name) ?? String(order)) !== String(order))
+    if ((axisOrderByTensor.get(name) ?? String(axisOrder)) !== String(axisOrder))
       throw createImportError(`uses ${quoteValue(name)} both as it is and transposed`)
-    layouts.set(name, String(order))
+    axisOrderByTensor.set(name, String(axisOrder))
   }
   const head = findGraphHead(graph)
   if (!head) throw createImportError('has no Linear or Conv2d, which would give the classes')
@@ -182,7 +183,7 @@ function checkTrainable(graph: LayerGraph, { advice, areTiesKnown }: TrainingFac
     return buildModel(
       'own-layers',
       { imageShape: graph.input, classes: countHeadClasses(head) },
-      { layers, pixels: backbone.input },
+      { layers: graphJson, pixels: backbone.input },
     ).classes
   } catch (error) {
     throw error instanceof LabError
@@ -228,12 +229,12 @@ async function addExternalData(
 /** Reads a tensor's values, and permutes them into the lab's memory layout. */
 function readPermutedWeights(
   tensor: OnnxTensor,
-  [name, shape, order = []]: OriginalTensor,
+  [name, shape, axisOrder = []]: OriginalTensor,
 ): Float32Array {
   const valueAt = createElementReader(tensor)
   const values = new Float32Array(computeProduct(shape))
   for (let i = 0; i < values.length; i++) values[i] = valueAt(i)
   if (!values.every(Number.isFinite))
     throw createImportError(`has a weight in ${quoteValue(name)} that is no number`)
-  return permuteAxes(values, shape, order)
+  return permuteAxes(values, shape, axisOrder)
 }

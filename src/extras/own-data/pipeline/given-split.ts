@@ -10,11 +10,11 @@ const LABEL_VALUE_COUNT = 256
 /** What an example is for. */
 export const EXAMPLE_USE = { train: 0, test: 1, none: 2 } as const
 
-const createWordMatcher = (word: string) => (name: string) =>
-  new RegExp(`(?:^|[^a-z])(?:${word})(?:[^a-z]|$)`, 'i').test(name)
-const isTraining = createWordMatcher('train|training')
-const isTest = createWordMatcher('test|testing')
-const isValidation = createWordMatcher('val|valid|validation|dev|eval')
+const createWordMatcher = (wordPattern: string) => (name: string) =>
+  new RegExp(`(?:^|[^a-z])(?:${wordPattern})(?:[^a-z]|$)`, 'i').test(name)
+const isTrainingName = createWordMatcher('train|training')
+const isTestName = createWordMatcher('test|testing')
+const isValidationName = createWordMatcher('val|valid|validation|dev|eval')
 
 export interface GivenSplit {
   /** a value of `EXAMPLE_USE` for each example */
@@ -31,16 +31,16 @@ export interface GivenSplit {
  * none
  */
 export function findGivenSplit(parts: readonly (string | null)[]): GivenSplit | null {
-  const counts = new Map<string | null, number>()
-  for (const part of parts) counts.set(part, (counts.get(part) ?? 0) + 1)
-  const names = [...counts.keys()].filter((name) => name !== null)
-  const trainParts = names.filter(isTraining)
-  const otherParts = names.filter((name) => !trainParts.includes(name))
-  const testParts = otherParts.filter(otherParts.some(isTest) ? isTest : isValidation)
-  if (counts.has(null) || trainParts.length === 0 || testParts.length === 0) return null
+  const exampleCountByPart = new Map<string | null, number>()
+  for (const part of parts) exampleCountByPart.set(part, (exampleCountByPart.get(part) ?? 0) + 1)
+  const distinctParts = [...exampleCountByPart.keys()].filter((name) => name !== null)
+  const trainParts = distinctParts.filter(isTrainingName)
+  const otherParts = distinctParts.filter((name) => !trainParts.includes(name))
+  const testParts = otherParts.filter(otherParts.some(isTestName) ? isTestName : isValidationName)
+  if (exampleCountByPart.has(null) || trainParts.length === 0 || testParts.length === 0) return null
   const unusedParts = otherParts.filter((name) => !testParts.includes(name))
   const countExamples = (partNames: string[]) =>
-    partNames.reduce((sum, name) => sum + (counts.get(name) ?? 0), 0)
+    partNames.reduce((sum, name) => sum + (exampleCountByPart.get(name) ?? 0), 0)
   const describeParts = (partNames: string[]) =>
     `${countExamples(partNames)} images of ${partNames.join(' and ')}`
   const useByPart = new Map<string | null, number>([

@@ -28,7 +28,7 @@ import { legacySkewLessons } from './skew-and-cure-1.ts'
 import { crossDeviceLesson } from './thousand-phones.ts'
 import { languageModelLesson } from './writing.ts'
 
-const library = [
+const builtInLessons = [
   gossipLesson,
   nonIidLesson,
   labelSkewLesson,
@@ -63,7 +63,7 @@ function parseOnDemand(lessons: readonly LessonInput[]): () => readonly Lesson[]
 }
 
 /** Returns the lessons in the order of the menu. Later ones build on earlier ones. */
-export const listLessons = parseOnDemand(library)
+export const listLessons = parseOnDemand(builtInLessons)
 
 /** Returns the editions that replace their lessons where CIFAR-10 is available. */
 export const listCifarEditions = parseOnDemand([
@@ -94,4 +94,4 @@ export const selectEdition = (lesson: Lesson, hasCifar: boolean): Lesson =>
   (hasCifar && findLesson(toCifarLessonId(lesson.id))) || lesson
 
 /** Returns the lesson to which the start page leads. */
-export const getIntroLesson = (): Lesson => listLessons()[library.indexOf(labelSkewLesson)]
+export const getIntroLesson = (): Lesson => listLessons()[builtInLessons.indexOf(labelSkewLesson)]

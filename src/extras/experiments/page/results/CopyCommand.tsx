@@ -30,7 +30,7 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
           }
           events={{ hover: true, focus: true, touch: false }}
         >
-          {/* It can get the focus while it is disabled, so that its tooltip can say why. */}
+          {/* The button can get the focus while it is disabled, so that its tooltip can say why. */}
           <ActionIcon
             variant="subtle"
             color="gray"
@@ -49,8 +49,8 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
 }
 
 /**
- * Finding the fewest flags takes milliseconds, and a table has hundreds of rows. So it is done only
- * while a tooltip is open.
+ * Shows the command in the tooltip. Finding its shortest list of flags takes milliseconds, and a
+ * table has hundreds of rows. So this is a component, which renders only while its tooltip is open.
  */
 function CommandHint({ config, start: labCommand }: { config: RunConfig; start?: string }) {
   const repetition = buildRepeatCommand({ config })

@@ -25,7 +25,7 @@ import {
   removeOwnImage,
   useOwnImages,
 } from './own-images.ts'
-import { teachTexts as words } from './texts.ts'
+import { teachTexts } from './texts.ts'
 import { useCamera } from './use-camera.ts'
 
 /**
@@ -56,11 +56,11 @@ export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked
   )
   // The room's host can lock the room, so that other tabs cannot change its classes.
   const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
-  const [pendingReads, setPendingReads] = useState(0)
+  const [pendingReadCount, setPendingReadCount] = useState(0)
   const [isDrawing, setIsDrawing] = useState(false)
   const readFiles = async (files: File[]) => {
-    setPendingReads((count) => count + 1)
-    await onFiles(files).finally(() => setPendingReads((count) => count - 1))
+    setPendingReadCount((count) => count + 1)
+    await onFiles(files).finally(() => setPendingReadCount((count) => count - 1))
   }
   const dropzone = useDropzone({
     onDropAccepted: (files) => void readFiles(files),
@@ -72,16 +72,19 @@ export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked
       {...dropzone.getRootProps()}
       className="taught-class card"
       data-accept={dropzone.isDragAccept || undefined}
-      aria-busy={pendingReads > 0}
+      aria-busy={pendingReadCount > 0}
     >
       <input
-        {...dropzone.getInputProps({ 'aria-label': words.filesLabel(name), accept: 'image/*' })}
+        {...dropzone.getInputProps({
+          'aria-label': teachTexts.filesLabel(name),
+          accept: 'image/*',
+        })}
       />
       <Group component="header" gap={8} wrap="nowrap">
         <ClassNameField taughtClass={taughtClass} isLocked={isLocked || isLockedByOther} />
-        {pendingReads > 0 && <Loader size="xs" />}
+        {pendingReadCount > 0 && <Loader size="xs" />}
         <span className="number dim" aria-live="polite">
-          {words.count(images.length)}
+          {teachTexts.count(images.length)}
         </span>
         {!isLockedByOther && <RemoveClassButton taughtClass={taughtClass} isLocked={isLocked} />}
       </Group>
@@ -91,39 +94,39 @@ export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked
           variant={isCameraOn ? 'default' : 'light'}
           leftSection={<CameraIcon />}
           aria-expanded={isCameraOn}
-          aria-label={`${isCameraOn ? words.closeCamera : words.camera}: ${name}`}
+          aria-label={`${isCameraOn ? teachTexts.closeCamera : teachTexts.camera}: ${name}`}
           onClick={() => onCamera(!isCameraOn)}
         >
-          {isCameraOn ? words.closeCamera : words.camera}
+          {isCameraOn ? teachTexts.closeCamera : teachTexts.camera}
         </Button>
         <Button
           size="sm"
           variant={isDrawing ? 'default' : 'light'}
           leftSection={<PencilIcon />}
           aria-expanded={isDrawing}
-          aria-label={`${isDrawing ? words.closeCamera : words.draw}: ${name}`}
+          aria-label={`${isDrawing ? teachTexts.closeCamera : teachTexts.draw}: ${name}`}
           onClick={() => {
             onCamera(false)
             setIsDrawing(!isDrawing)
           }}
         >
-          {isDrawing ? words.closeCamera : words.draw}
+          {isDrawing ? teachTexts.closeCamera : teachTexts.draw}
         </Button>
         <Button
           size="sm"
           variant="light"
           leftSection={<ImageIcon />}
-          aria-label={`${words.files}: ${name}`}
+          aria-label={`${teachTexts.files}: ${name}`}
           onClick={dropzone.open}
         >
-          {words.files}
+          {teachTexts.files}
         </Button>
       </SimpleGrid>
       <div className="own-of-class">
         {isCameraOn && <ClassCamera taughtClass={taughtClass} />}
         {isDrawing && !isCameraOn && (
           <DrawingPad
-            label={words.padLabelFor(name)}
+            label={teachTexts.padLabelFor(name)}
             classNames={[name]}
             onDone={(image) => addOwnImages(classKey, [image])}
           />
@@ -131,7 +134,7 @@ export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked
         {images.length > 0 ? (
           <Thumbnails images={images} name={name} />
         ) : (
-          <p className="dim drop-hint">{words.dropHint}</p>
+          <p className="dim drop-hint">{teachTexts.dropHint}</p>
         )}
       </div>
     </div>
@@ -161,7 +164,7 @@ function ClassNameField({
       <TextInput
         size="sm"
         variant="unstyled"
-        aria-label={words.classNameLabel(name)}
+        aria-label={teachTexts.classNameLabel(name)}
         value={typedName ?? name}
         readOnly={isLocked}
         onChange={(event) => setTypedName(event.currentTarget.value)}
@@ -198,7 +201,7 @@ function RemoveClassButton({
         variant="subtle"
         color="gray"
         disabled={isLocked}
-        aria-label={words.remove(name)}
+        aria-label={teachTexts.remove(name)}
         onClick={() => (roomImageCount > 0 ? setIsConfirming(true) : removeClass(classKey))}
       >
         <XIcon size={14} />
@@ -206,15 +209,15 @@ function RemoveClassButton({
       <Modal
         opened={isConfirming}
         onClose={() => setIsConfirming(false)}
-        title={words.removeTitle(name)}
+        title={teachTexts.removeTitle(name)}
       >
-        <p>{words.removeText(roomImageCount)}</p>
+        <p>{teachTexts.removeText(roomImageCount)}</p>
         <Group gap={8} mt={16} justify="flex-end">
           <Button size="sm" variant="default" onClick={() => setIsConfirming(false)}>
-            {words.keep}
+            {teachTexts.keep}
           </Button>
           <Button size="sm" color="red" onClick={() => removeClass(classKey)}>
-            {words.removeNow}
+            {teachTexts.removeNow}
           </Button>
         </Group>
       </Modal>
@@ -230,9 +233,9 @@ function ClassCamera({ taughtClass: { key: classKey, name } }: { taughtClass: Ta
       addOwnImages(classKey, [captureImage(video, video.videoWidth, video.videoHeight)])
   }
   return (
-    <Camera camera={camera} label={words.cameraLabel(name)}>
+    <Camera camera={camera} label={teachTexts.cameraLabel(name)}>
       <HoldButton onHeld={captureFrame} intervalMs={CAPTURE_INTERVAL_MS}>
-        {words.holdToCapture}
+        {teachTexts.holdToCapture}
       </HoldButton>
     </Camera>
   )
@@ -243,7 +246,7 @@ function Thumbnails({ images, name }: { images: readonly OwnImage[]; name: strin
   const hiddenCount = Math.max(0, images.length - MAX_THUMBNAILS)
   return (
     <>
-      <ul className="thumbnails" aria-label={words.thumbnailsLabel(name)}>
+      <ul className="thumbnails" aria-label={teachTexts.thumbnailsLabel(name)}>
         {images
           .slice(hiddenCount)
           .map((image, i) => (
@@ -251,7 +254,7 @@ function Thumbnails({ images, name }: { images: readonly OwnImage[]; name: strin
           ))
           .reverse()}
       </ul>
-      {hiddenCount > 0 && <p className="dim">{words.moreThumbnails(hiddenCount)}</p>}
+      {hiddenCount > 0 && <p className="dim">{teachTexts.moreThumbnails(hiddenCount)}</p>}
     </>
   )
 }
@@ -270,13 +273,13 @@ const Thumbnail = memo(function Thumbnail({
     <li>
       <button
         type="button"
-        title={words.removeHint}
-        onClick={() => removeOwnImage(image, words.removedPicture(name))}
+        title={teachTexts.removeHint}
+        onClick={() => removeOwnImage(image, teachTexts.removedPicture(name))}
       >
         <Picture
           bytes={image.bytes}
           shape={getStoredImageShape(image.bytes)}
-          label={words.removePicture(name, number)}
+          label={teachTexts.removePicture(name, number)}
         />
         <XIcon size={14} />
       </button>

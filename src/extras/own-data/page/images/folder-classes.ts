@@ -12,7 +12,7 @@ import {
 import { findClasses } from '../../images/image-labels.ts'
 import { checkClassName, MAX_TAUGHT_CLASSES, type TaughtClass } from '../../room/taught-classes.ts'
 import type { DroppedImages } from './image-files.ts'
-import { teachTexts as words } from './texts.ts'
+import { teachTexts } from './texts.ts'
 
 /**
  * Files that were dropped on another screen. The screen for images imports them once it is shown.
@@ -29,7 +29,8 @@ interface FolderClasses {
 
 /**
  * Returns the classes in a dropped folder. If any of them is unusable, it returns a sentence that
- * says why, and the caller adds nothing.
+ * says why, and the caller adds nothing. `sideFiles` are files among the images that may hold
+ * labels.
  */
 export async function matchFolderClasses(
   roomClasses: readonly TaughtClass[],
@@ -48,7 +49,7 @@ export async function matchFolderClasses(
     ))
   if (typeof foundClasses === 'string') return foundClasses
   if (foundClasses.classes.length === 0)
-    return pictures.length > 0 ? words.noFolders : words.noPictures
+    return pictures.length > 0 ? teachTexts.noFolders : teachTexts.noPictures
   const classes = foundClasses.classes.map(({ name, folder, positions }) => ({
     key: roomClasses.find((roomClass) => foldName(roomClass.name) === foldName(name))?.key ?? null,
     name,
@@ -56,14 +57,14 @@ export async function matchFolderClasses(
     pictures: positions.map((position) => pictures[position].bytes),
   }))
   const nameClash = describeNameClash(classes.map(({ name }) => name))
-  if (nameClash !== null) return words.nameClash(nameClash)
+  if (nameClash !== null) return teachTexts.nameClash(nameClash)
   const newClasses = classes.filter(({ key }) => key === null)
   for (const { name } of newClasses) {
     const problem = checkClassName(name)
     if (problem !== null) return `${name}: ${problem}`
   }
   if (roomClasses.length + newClasses.length > MAX_TAUGHT_CLASSES)
-    return words.tooManyClasses(roomClasses.length + newClasses.length, MAX_TAUGHT_CLASSES)
+    return teachTexts.tooManyClasses(roomClasses.length + newClasses.length, MAX_TAUGHT_CLASSES)
   const unclassifiedFiles = foundClasses.unclassifiedPositions.map(
     (position): LeftOutFile => ({
       file: pictures[position].path,

@@ -51,8 +51,8 @@ export interface ParsedCell {
   value: number
 }
 
-const WORD: ParsedCell = { format: CellFormat.word, value: Number.NaN }
-const EMPTY: ParsedCell = { format: CellFormat.empty, value: Number.NaN }
+const WORD_CELL: ParsedCell = { format: CellFormat.word, value: Number.NaN }
+const EMPTY_CELL: ParsedCell = { format: CellFormat.empty, value: Number.NaN }
 /** Longer texts are neither numbers nor dates. */
 const MAX_VALUE_LENGTH = 48
 
@@ -60,39 +60,39 @@ const MAX_VALUE_LENGTH = 48
 export function parseCell(cell: Cell): ParsedCell {
   if (typeof cell === 'number') return { format: CellFormat.number, value: cell }
   if (typeof cell !== 'string') return { format: CellFormat.date, value: cell.days }
-  if (cell === '') return EMPTY
-  if (cell.length > MAX_VALUE_LENGTH) return WORD
+  if (cell === '') return EMPTY_CELL
+  if (cell.length > MAX_VALUE_LENGTH) return WORD_CELL
   const plainResult = parsePlainNumber(cell)
   if (plainResult) return plainResult
   const text = toAsciiDigits(cell)
   return (
     (/\d/.test(text) && (parseDate(text) ?? parseTimeOfDay(text) ?? parseFormattedNumber(text))) ||
-    WORD
+    WORD_CELL
   )
 }
 
-const PLAIN_NUMBER = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/i
-const AMBIGUOUS_NUMBER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/
+const PLAIN_NUMBER_PATTERN = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/i
+const AMBIGUOUS_NUMBER_PATTERN = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/
 
 /**
  * Parses a number without units or digit groups. This is the fast path, which nearly all numbers
  * take.
  */
 function parsePlainNumber(text: string): ParsedCell | null {
-  if (!PLAIN_NUMBER.test(text)) return null
+  if (!PLAIN_NUMBER_PATTERN.test(text)) return null
   const hasComma = text.includes(',')
   const value = Number(hasComma ? text.replace(',', '.') : text)
   if (!Number.isFinite(value)) return null
-  if (AMBIGUOUS_NUMBER.test(text))
+  if (AMBIGUOUS_NUMBER_PATTERN.test(text))
     return { format: hasComma ? CellFormat.ambiguousComma : CellFormat.ambiguousPoint, value }
   if (hasComma) return { format: CellFormat.decimalComma, value }
   return { format: text.includes('.') ? CellFormat.decimalPoint : CellFormat.number, value }
 }
 
-const CURRENCY_OR_PERCENT =
+const CURRENCY_OR_PERCENT_PATTERN =
   /(?:US|[ACR])?\p{Sc}|%|\b(?:EUR|USD|GBP|CHF|JPY|CAD|AUD|INR|CNY|SEK|NOK|DKK|PLN|CZK|kr|Fr)\b\.?|zł|Kč/u
-const LEADING_OR_TRAILING_UNIT = new RegExp(
-  `^([+-]?)\\s*(?:${CURRENCY_OR_PERCENT.source})\\s*|\\s*(?:${CURRENCY_OR_PERCENT.source})$`,
+const UNIT_AFFIX_PATTERN = new RegExp(
+  `^([+-]?)\\s*(?:${CURRENCY_OR_PERCENT_PATTERN.source})\\s*|\\s*(?:${CURRENCY_OR_PERCENT_PATTERN.source})$`,
   'u',
 )
 
@@ -101,10 +101,12 @@ const LEADING_OR_TRAILING_UNIT = new RegExp(
  * accountants write them: (12) and 12-. The value of 12 % is 12.
  */
 function parseFormattedNumber(cellText: string): ParsedCell | null {
+  // In this order: drops a leading apostrophe, turns (12) into -12, drops the unit, drops the dashes
+  // of a whole amount such as 12,-, and turns 12- into -12.
   const text = cellText
     .replace(/^'/, '')
     .replace(/^(\p{Sc}?)\s*\((.*)\)$/u, '-$1$2')
-    .replace(LEADING_OR_TRAILING_UNIT, '$1')
+    .replace(UNIT_AFFIX_PATTERN, '$1')
     .replace(/[.,]--?$/, '')
     .replace(/^([\d.,]+)-$/, '-$1')
   const plainResult = parsePlainNumber(text)
@@ -114,18 +116,20 @@ function parseFormattedNumber(cellText: string): ParsedCell | null {
   const separators = text.replace(/[^.,]/g, '')
   if (separators === '') return { format: CellFormat.number, value }
   // A separator that occurs several times separates digit groups, so the other one marks decimals.
-  const isDecimal = separators.indexOf(separators.slice(-1)) === separators.length - 1
+  const isLastSeparatorDecimal = separators.indexOf(separators.slice(-1)) === separators.length - 1
   return {
     format:
-      separators.endsWith(',') === isDecimal ? CellFormat.decimalComma : CellFormat.decimalPoint,
+      separators.endsWith(',') === isLastSeparatorDecimal
+        ? CellFormat.decimalComma
+        : CellFormat.decimalPoint,
     value,
   }
 }
 
-const CLOCK = /(\d{1,2}):([0-5]\d)(?::([0-5]\d(?:[.,]\d+)?))?\s*(?:([ap])\.?m\.?)?/
-const ONLY_CLOCK = new RegExp(`^${CLOCK.source}$`, 'i')
-const TIME_AT_THE_END = new RegExp(
-  `(?:T|,?\\s+)${CLOCK.source}\\s*(?:Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?$`,
+const TIME_PATTERN = /(\d{1,2}):([0-5]\d)(?::([0-5]\d(?:[.,]\d+)?))?\s*(?:([ap])\.?m\.?)?/
+const ONLY_TIME_PATTERN = new RegExp(`^${TIME_PATTERN.source}$`, 'i')
+const TRAILING_TIME_PATTERN = new RegExp(
+  `(?:T|,?\\s+)${TIME_PATTERN.source}\\s*(?:Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?$`,
   'i',
 )
 
@@ -138,16 +142,16 @@ function toHours([, hours, minutes, seconds = '0', meridiem]: RegExpExecArray): 
 
 /** Parses a time without a day as a number of hours: 7:30 is 7.5. */
 function parseTimeOfDay(text: string): ParsedCell | null {
-  const clock = ONLY_CLOCK.exec(text)
-  return clock && { format: CellFormat.number, value: toHours(clock) }
+  const timeMatch = ONLY_TIME_PATTERN.exec(text)
+  return timeMatch && { format: CellFormat.number, value: toHours(timeMatch) }
 }
 
-const YEAR_FIRST = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})$/
-const ONLY_MONTH = /^(\d{4})-(\d\d)$/
-const YEAR_LAST = /^(\d{1,2})([-/.]) ?(\d{1,2})\2 ?(\d{4}|\d\d)$/
-const DAY_AND_NAME =
+const YEAR_FIRST_PATTERN = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})$/
+const YEAR_AND_MONTH_PATTERN = /^(\d{4})-(\d\d)$/
+const YEAR_LAST_PATTERN = /^(\d{1,2})([-/.]) ?(\d{1,2})\2 ?(\d{4}|\d\d)$/
+const DAY_THEN_MONTH_NAME_PATTERN =
   /^(?:\p{L}+\.?,? )?(\d{1,2})(?:st|nd|rd|th|\.)?[-/ ]?(\p{L}{3,})\.?[-/, ]*(\d{4}|\d\d)$/u
-const NAME_AND_DAY =
+const MONTH_NAME_THEN_DAY_PATTERN =
   /^(?:\p{L}+\.?,? )?(\p{L}{3,})\.?[- ](?:(\d{1,2})(?:st|nd|rd|th)?[-, ]+)?(\d{4})$/u
 
 /**
@@ -155,8 +159,8 @@ const NAME_AND_DAY =
  * wherever the file is read.
  */
 function parseDate(cellText: string): ParsedCell | null {
-  const time = cellText.includes(':') ? TIME_AT_THE_END.exec(cellText) : null
-  const text = time ? cellText.slice(0, time.index) : cellText
+  const timeMatch = cellText.includes(':') ? TRAILING_TIME_PATTERN.exec(cellText) : null
+  const text = timeMatch ? cellText.slice(0, timeMatch.index) : cellText
   const buildDate = (
     format: CellFormat,
     year: string,
@@ -164,14 +168,16 @@ function parseDate(cellText: string): ParsedCell | null {
     day: string | number = 1,
   ): ParsedCell | null => {
     const days = toEpochDays(toFullYear(year), Number(month), Number(day))
-    return days === null ? null : { format, value: days + (time ? toHours(time) / 24 : 0) }
+    return days === null
+      ? null
+      : { format, value: days + (timeMatch ? toHours(timeMatch) / 24 : 0) }
   }
-  let parts = YEAR_FIRST.exec(text)
+  let parts = YEAR_FIRST_PATTERN.exec(text)
   if (parts) {
     const [, year, _separator, month, day] = parts
     return buildDate(CellFormat.date, year, month, day)
   }
-  parts = YEAR_LAST.exec(text)
+  parts = YEAR_LAST_PATTERN.exec(text)
   if (parts) {
     const [, first, separator, second, year] = parts
     if (Number(second) > 12) return buildDate(CellFormat.monthFirst, year, first, second)
@@ -184,17 +190,17 @@ function parseDate(cellText: string): ParsedCell | null {
       first,
     )
   }
-  parts = ONLY_MONTH.exec(text)
+  parts = YEAR_AND_MONTH_PATTERN.exec(text)
   if (parts) {
     const [, year, month] = parts
     return buildDate(CellFormat.date, year, month)
   }
-  parts = DAY_AND_NAME.exec(text)
+  parts = DAY_THEN_MONTH_NAME_PATTERN.exec(text)
   if (parts) {
     const [, day, monthName, year] = parts
     return buildDate(CellFormat.date, year, findMonth(monthName), day)
   }
-  parts = NAME_AND_DAY.exec(text)
+  parts = MONTH_NAME_THEN_DAY_PATTERN.exec(text)
   if (!parts) return null
   const [, monthName, day, year] = parts
   return buildDate(CellFormat.date, year, findMonth(monthName), day)
@@ -232,14 +238,14 @@ const findMonth = (word: string) =>
 const DAY_MS = 86_400_000
 
 function toEpochDays(year: number, month: number, day: number): number | null {
-  const time = Date.UTC(year, month - 1, day)
+  const timeMs = Date.UTC(year, month - 1, day)
   const isValid =
     year >= 1000 &&
     month >= 1 &&
     month <= 12 &&
     day >= 1 &&
-    (day <= 28 || new Date(time).getUTCDate() === day)
-  return isValid ? time / DAY_MS : null
+    (day <= 28 || new Date(timeMs).getUTCDate() === day)
+  return isValid ? timeMs / DAY_MS : null
 }
 
 /** Swaps the day and month of an ambiguous date such as 01/02/2024, given in days since 1970. */
@@ -264,11 +270,12 @@ export function formatCell(cell: Cell): string {
  * The usual spellings of a missing value, followed by the error codes that spreadsheets show for a
  * failed formula. "None" and "unknown" are not among them, because they are often real answers.
  */
-const MISSING_MARKER =
+const MISSING_MARKER_PATTERN =
   /^(?:|n[./]?a\.?|nan|nat|null|<na>|\\n|k\.?a\.?|n\.[dv]\.?|missing|\(blank\)|[-–—−]+|\?+|\.+|#+|#(?:n\/?[adv]|nv|div\/0|value|wert|valeur|ref|bezug|name|nom|num|zahl|nombre|null|spill|calc)[!?]?|err:\d+)$/
 
 /** Returns whether this word commonly marks a missing value. */
-export const isMissingMarker = (word: string): boolean => MISSING_MARKER.test(toNameKey(word))
+export const isMissingMarker = (word: string): boolean =>
+  MISSING_MARKER_PATTERN.test(toNameKey(word))
 
 /** Removes the single quotes in which SQL dumps and Weka put cells, and Python's b'…'. */
 export const removeSingleQuotes = (cell: Cell): Cell =>
