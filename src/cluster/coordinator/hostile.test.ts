@@ -310,7 +310,7 @@ describe('a changed worker on a slow network', () => {
       await world.settle(22_000)
       expect(pages[0].state).toMatchObject({
         phase: 'paused',
-        until: 4,
+        pauseAtStep: 4,
         message: expect.stringContaining('did not pause within 20 s'),
       })
     },

@@ -7,6 +7,7 @@ import {
   chooseBackend,
   type EvaluationEvent,
   type FinishedEvent,
+  hasSecureAggregation,
   type MetricEvent,
   openBackend,
   parseRunConfig,
@@ -83,7 +84,8 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
   let arrivals: Promise<boolean>[] = []
   const exchangePeople = async () => {
     members.get('c')?.stop()
-    tellAll(2, ['a', 'b'])
+    // Two workers cannot continue with secure aggregation, so they wait for the next roster.
+    if (!hasSecureAggregation(config)) tellAll(2, ['a', 'b'])
     const from = returns === 'with its state' ? saved : undefined
     await create('c', {
       roster: { number: 2, members: ['c'] },

@@ -268,8 +268,10 @@ it('the full runs of UMP train as on the start page, and test local models right
   const claim = claims.find(({ name }) => name === 'ump') ?? expect.fail()
   const [{ candidates }] = planClaim(claim, 'night', 1).rows
   const { config } = candidates[0].runs[0]
-  const { evaluateEvery, evaluateAveraged, ownModelTests, backend } = config
-  const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend }
+  // Trainer versions 8 and 9 differ only in their evaluations.
+  const { evaluateEvery, evaluateAveraged, ownModelTests, backend, trainerVersion } = config
+  expect(trainerVersion).toBe(8)
+  const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend, trainerVersion }
   const onStartPage = parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id: 'gt-dsum' } })
   expect(config).toEqual({ ...onStartPage, ...measuring, preferInt16: config.preferInt16 })
   const lastGossip = config.steps - (config.steps % stepsPerRound(config))
