@@ -20,6 +20,7 @@ import type { RoomAddress } from './room-link.ts'
 const HOST_HANDOVER_DELAY_MS = 15_000
 
 export interface HeadlessWorkerOptions {
+  /** The plug-ins that add features to the room. */
   extras: readonly RoomExtra[]
   invitation: RoomAddress
   name: string
@@ -61,6 +62,7 @@ export class HeadlessWorker {
   /** Handles an event of the training thread. */
   handleWorkerEvent(event: WorkerEvent): void {
     switch (event.type) {
+      /** An insight is data for display besides metrics, such as models or sample predictions. */
       case 'insight':
         if (event.insight.type === 'models') this.models = event.insight
         if (event.insight.type === 'clients') this.clientProgress = event.insight
@@ -89,14 +91,14 @@ export class HeadlessWorker {
   }
 
   /**
-   * A link that names no room leads to the default room. This tells the server that workers wait
-   * there, so that it can suggest that room to people who open the lab on other computers.
+   * Tells the server that workers wait in this room. A link that names no room leads to a default
+   * room, and the server can then suggest this one to people who open the lab on other computers.
    */
   private announcePresence(): void {
-    const { presenceUrl: announcedAt, room } = this.invitation
-    if (!announcedAt || performance.now() - this.lastAnnouncementAtMs < ANNOUNCE_EVERY_MS) return
+    const { presenceUrl, room } = this.invitation
+    if (!presenceUrl || performance.now() - this.lastAnnouncementAtMs < ANNOUNCE_EVERY_MS) return
     this.lastAnnouncementAtMs = performance.now()
-    void postPresence(announcedAt, {
+    void postPresence(presenceUrl, {
       tab: this.tab.room.selfId,
       browser: null,
       room,
@@ -117,11 +119,11 @@ export class HeadlessWorker {
     this.hostSinceMs ??= performance.now()
     if (performance.now() - this.hostSinceMs < HOST_HANDOVER_DELAY_MS) return
     const { tabs } = coordinator.getState()
-    const page = room
+    const tabWithPage = room
       .getState()
       .tabs.find(
         ({ id, self, link }) => !self && link === 'open' && tabs.get(id)?.headless === false,
       )
-    if (page) room.handOver(page.id)
+    if (tabWithPage) room.handOver(tabWithPage.id)
   }
 }

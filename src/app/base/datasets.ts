@@ -11,7 +11,7 @@ import {
 } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../library/index.ts'
 
-const POLL_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 const statusesSchema = z.record(
   z.string(),
@@ -27,8 +27,8 @@ const statusesSchema = z.record(
 /**
  * Polls the server for the status of its data sets: every second while one is being prepared, and
  * whenever the user returns to the page. No connection stays open, because a browser allows only
- * six per host, over all its tabs. A static host has no such API, so for it only CIFAR-10 is
- * reported, if the host has its manifest.
+ * six per server, over all its tabs. A static file server has no such API. In that case only
+ * CIFAR-10 is reported, if its manifest is there.
  */
 export function watchDatasetStatuses(
   baseUrl: URL,
@@ -48,7 +48,7 @@ export function watchDatasetStatuses(
     }
     clearTimeout(timer)
     // Polling goes on after a failed request, so that progress resumes when the network is back.
-    if (isPreparing) timer = setTimeout(pollStatuses, POLL_MS)
+    if (isPreparing) timer = setTimeout(pollStatuses, POLL_INTERVAL_MS)
     return parsed.success
   }
   pollStatuses().then(async (hasAnswered) => {

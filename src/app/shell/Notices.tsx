@@ -12,16 +12,19 @@ import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useLab } from '../lab/store.ts'
 import { useOpening } from '../record/past-runs/opening.ts'
 
-const NOTICE_MS = 12_000
-/** People need longer to decide what to do, or to notice that something they wanted is gone. */
-const NOTICE_WITH_ACTION_MS = 30_000
+const NOTICE_DURATION_MS = 12_000
+/**
+ * A notice with a button stays longer, because people need time to decide what to do, or to notice
+ * that something they wanted is gone.
+ */
+const ACTION_NOTICE_DURATION_MS = 30_000
 
 /** Messages that must be seen, whatever else is on screen. */
 export function Notices() {
   return (
     <div className="notices">
       <Notice />
-      <OpeningNote />
+      <RecordingLoadProgress />
     </div>
   )
 }
@@ -41,14 +44,17 @@ function Notice() {
   )
   useEffect(() => {
     if (!notice) return
-    const timer = setTimeout(dismissNotice, notice.action ? NOTICE_WITH_ACTION_MS : NOTICE_MS)
+    const timer = setTimeout(
+      dismissNotice,
+      notice.action ? ACTION_NOTICE_DURATION_MS : NOTICE_DURATION_MS,
+    )
     return () => clearTimeout(timer)
   }, [notice])
   if (!notice) return null
   const { level, text, action } = notice
   return (
     <Notification
-      color={colors[level]}
+      color={colorByLevel[level]}
       withBorder
       onClose={dismissNotice}
       closeButtonProps={{ 'aria-label': pageTexts.dismiss }}
@@ -71,13 +77,13 @@ function Notice() {
   )
 }
 
-const colors = { error: 'red', warning: 'yellow', info: 'indigo' } satisfies Record<
+const colorByLevel = { error: 'red', warning: 'yellow', info: 'indigo' } satisfies Record<
   LogEntry['level'],
   string
 >
 
 /** Progress of a recording that takes long to open. */
-function OpeningNote() {
+function RecordingLoadProgress() {
   const opening = useOpening((state) => state.opening)
   if (!opening) return null
   const { name, percent, cancel } = opening

@@ -22,6 +22,12 @@ x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(g + matrixBeta b)`
 const MUON_SGD_PSEUDOCODE = `b = matrixBeta b + g
 x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
 
+/**
+ * All algorithms. `partners` says with whom one communicates, and `compressors` how many it uses.
+ */
+/** These share a source file. Every other algorithm has one that is named after its id. */
+const MUON_PRESET_IDS = ['gt-muon', 'd-muon']
+
 const definitions = algorithms as readonly AlgorithmDefinition[]
 const listTitlesWhere = (matches: (definition: AlgorithmDefinition) => unknown) =>
   definitions
@@ -57,7 +63,22 @@ ${renderIndex()}
 
 ## What holds for all
 
-**Bytes** are what each worker sends per gradient step, without framing, for ResNet20 (D = ${referenceSetup.dimension.toLocaleString('en-US')}) and N = ${referenceSetup.workers} workers: on a ring (deg = 2) for gossip, by all-gather for global averages, with K = H = ${referenceSetup.localSteps}, and with exact top-k of k = ${referenceSetup.topK.toLocaleString('en-US')} entries. The codec packs the positions of sparse entries, so compressed messages, "measured", are smaller than their formula.
+### Symbols
+
+| symbol | meaning | in Yu, Jin and Yang |
+| --- | --- | --- |
+| \`x\`, \`g\` | a worker's model, and its stochastic gradient | x_i, g_i |
+| \`eta\` | learning rate | γ |
+| \`beta\` | momentum coefficient | β |
+| \`K\` | local steps in a round, the setting \`localSteps\` | I |
+| \`mix(v)\` | gossip: the sum of the neighbors' v, weighted by the mixing matrix | W |
+| \`average(v)\` | the mean of v over all N workers | a hat, as in û |
+
+The papers of D-SUM, GT-DSUM and GMC were not available with their formulas, so their symbols may differ.
+
+### Bytes
+
+Bytes are what each worker sends per gradient step, without framing, for ResNet20 (D = ${referenceSetup.dimension.toLocaleString('en-US')}) and N = ${referenceSetup.workers} workers: on a ring (deg = 2) for gossip, by all-gather for global averages, with K = H = ${referenceSetup.localSteps}, and with exact top-k of k = ${referenceSetup.topK.toLocaleString('en-US')} entries. The codec packs the positions of sparse entries, so compressed messages, "measured", are smaller than their formula.
 
 ### Hyperparameters of several algorithms
 
@@ -148,6 +169,7 @@ async function renderSection(
     evaluateBytesFormula(bytesPerStep),
     await measureBytesPerStep(definition, backend),
   ].map(formatMegabytes)
+  const sourceFile = MUON_PRESET_IDS.includes(id) ? 'muon-presets.ts' : `${id}.ts`
   const fields = listSchemaFields(definition.hyperparameters)
   const measuredText =
     measuredBytesText === computedBytesText ? '' : `, measured ${measuredBytesText}`
@@ -165,6 +187,8 @@ async function renderSection(
     '```',
     renderUpdateRule(definition),
     '```',
+    '',
+    `**Source:** [${sourceFile}](../../src/engine/algorithms/${sourceFile}), run by \`lab run --algorithm ${id}\`.`,
     '',
     `**Sent:** ${whatIsSent}${bytesText}`,
     '',
@@ -227,10 +251,12 @@ const authorsCodeById: Record<string, [string, string]> = {
 }
 
 function describeChecks({ id, equations }: AlgorithmDefinition, hasCases: boolean): string {
+  // Only algorithms whose pseudocode cannot be run by a test have `equations`.
   const [repository, findings] = authorsCodeById[id] ?? []
-  const code = repository && `[the authors’ code](https://github.com/${repository}). ${findings}`
+  const authorsCodeText =
+    repository && `[the authors’ code](https://github.com/${repository}). ${findings}`
   return (
-    [!equations && 'its pseudocode', hasCases && 'reference cases', code]
+    [!equations && 'its pseudocode', hasCases && 'reference cases', authorsCodeText]
       .filter(Boolean)
       .join('; ') || 'only the lab’s own tests'
   )
@@ -265,18 +291,22 @@ function listVariantValues(field: FieldSpec): (string | boolean)[] {
 /** Returns the algorithm's update rule, and the lines that differ with other hyperparameters. */
 function renderUpdateRule(definition: AlgorithmDefinition): string {
   const defaults = definition.hyperparameters.parse({})
-  const lines = formatPseudocode(definition, defaults)
+  const defaultPseudocode = formatPseudocode(definition, defaults)
   const variantLines = listSchemaFields(definition.hyperparameters).flatMap((field) => {
     return listVariantValues(field).flatMap((option) => {
       const changedLines = formatPseudocode(definition, {
         ...defaults,
         [field.path]: option,
       }).split('\n')
-      const differingLines = changedLines.filter((line) => !lines.split('\n').includes(line))
+      const isNew = (line = '') => line !== '' && !defaultPseudocode.split('\n').includes(line)
+      // A line such as `every K steps:` is kept if the first line of its block is new.
+      const differingLines = changedLines.filter(
+        (line, i) => isNew(line) || (line.endsWith(':') && isNew(changedLines[i + 1])),
+      )
       return differingLines.length > 0
         ? ['', `with ${field.path} = ${option}:`, ...differingLines.map((line) => `  ${line}`)]
         : []
     })
   })
-  return [lines, ...variantLines].join('\n')
+  return [defaultPseudocode, ...variantLines].join('\n')
 }

@@ -45,10 +45,10 @@ export function createAlgorithmsCommand(): Command {
       'more reference cases to mention',
       resolveDefaultPath('../shared/reference/cases'),
     )
-    .action(async (id: string | undefined, { markdown, cases }: AlgorithmsFlags) => {
+    .action(async (id: string | undefined, { markdown, cases: casesFolder }: AlgorithmsFlags) => {
       if (markdown) {
         const idsWithCases = new Set([
-          ...(await readCaseAlgorithmIds(cases)),
+          ...(await readCaseAlgorithmIds(casesFolder)),
           ...(await readCaseAlgorithmIds(path.join(projectFolder, BUNDLED_CASES_FOLDER))),
         ])
         const backend = await openBackend(await chooseBackend('simd'))

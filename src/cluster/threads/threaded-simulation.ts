@@ -27,9 +27,10 @@ export interface ThreadedSimulationOptions
 
 /**
  * Prepares a simulation like `createSimulation`, with the workers spread over threads. Each thread
- * has a backend of its own, and frames between threads do not pass through this one.
- * @throws LabError if the configuration asks for something that is not available here; the signal's
- * reason
+ * has a backend of its own, and messages between those threads do not pass through the calling
+ * thread.
+ * @throws LabError if the configuration asks for something that is not available here, or the
+ * reason of `options.signal` if it is aborted
  */
 export async function createThreadedSimulation(
   options: ThreadedSimulationOptions,
@@ -51,7 +52,9 @@ class ThreadedSimulation implements Simulation {
   private readonly threadByRank: number[]
   /** How much of the preparation each thread has done. */
   private readonly progressByThread: number[]
+  /** What each thread knows once its workers are ready, such as the sizes of model and shards. */
   private factsByThread: TrainingFacts[] = []
+  /** classCounts[rank][label] is the number of examples of a class that a worker has. */
   private classCounts: number[][] = []
   private simulatedTimes: SimulatedTime[] = []
   /** The step before which the workers of each thread wait. */
@@ -86,9 +89,9 @@ class ThreadedSimulation implements Simulation {
       rejectOnAbort(signal),
     ])
     this.classCounts = mergeShardClassCounts(
-      this.threadByRank.map((thread, worker) => ({
+      this.threadByRank.map((threadIndex, worker) => ({
         worker,
-        counts: this.factsByThread[thread].shards,
+        counts: this.factsByThread[threadIndex].shards,
       })),
     )
     checkAllClassesPresent(config, this.classCounts)
@@ -120,11 +123,12 @@ class ThreadedSimulation implements Simulation {
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
     await this.lastRunUntil
-    for (const [rank, thread] of this.threadByRank.entries()) {
-      const position = this.threadByRank.indexOf(thread) === rank ? 'first' : 'next'
-      const worker = await this.threads[thread].call((remote) => remote.save(position))
-      if (!worker) throw new Error('the run was over before all workers waited')
-      yield worker
+    for (const [rank, threadIndex] of this.threadByRank.entries()) {
+      // Each call returns the state of one more of the thread's workers.
+      const whichWorker = this.threadByRank.indexOf(threadIndex) === rank ? 'first' : 'next'
+      const workerState = await this.threads[threadIndex].call((remote) => remote.save(whichWorker))
+      if (!workerState) throw new Error('the run was over before all workers waited')
+      yield workerState
     }
   }
 
@@ -140,7 +144,7 @@ class ThreadedSimulation implements Simulation {
     await Promise.all(this.threads.map((thread) => thread.end()))
   }
 
-  private createListener(thread: number): ThreadListener {
+  private createListener(threadIndex: number): ThreadListener {
     const { onEvent, onInsight, onProgress } = this.options
     return {
       onEvents(events) {
@@ -148,11 +152,11 @@ class ThreadedSimulation implements Simulation {
       },
       onInsight: (insight) => onInsight?.(insight),
       onPaused: (step) => {
-        this.pausedStepByThread[thread] = step
+        this.pausedStepByThread[threadIndex] = step
         this.reportIfAllPaused()
       },
       onProgress: (stage, fraction) => {
-        this.progressByThread[thread] = fraction
+        this.progressByThread[threadIndex] = fraction
         const total = this.progressByThread.reduce((sum, threadFraction) => sum + threadFraction)
         onProgress?.(stage, total / this.progressByThread.length)
       },
@@ -176,7 +180,7 @@ class ThreadedSimulation implements Simulation {
         userExamples: userExamples?.map((examples, rank) =>
           this.threadByRank[rank] === i ? examples : null,
         ),
-        ports: this.threadByRank.map((otherThread) => channels[i][otherThread]),
+        ports: this.threadByRank.map((otherThreadIndex) => channels[i][otherThreadIndex]),
       }
       const ports = channels[i].filter((port) => port !== null)
       return thread.call((remote) =>
@@ -186,13 +190,13 @@ class ThreadedSimulation implements Simulation {
   }
 
   private readSavedWorkerInTurn(rank: number): Promise<SimulatedWorkerState> {
-    const worker = this.lastRestore.then(async () => {
+    const pendingState = this.lastRestore.then(async () => {
       const saved = await readSavedWorker(this.options.saved, rank)
       if (saved) return saved
       throw new Error(`worker ${rank} was not saved`)
     })
-    this.lastRestore = worker.catch(logIgnored('run', 'restoring a worker'))
-    return worker
+    this.lastRestore = pendingState.catch(logIgnored('run', 'restoring a worker'))
+    return pendingState
   }
 
   /** Makes all threads pause before the same step, or resume if it is null. */

@@ -42,7 +42,7 @@ export class RecoverableDevice {
     return true
   }
 
-  /** Copies the model and its state to main memory. */
+  /** Copies the model's parameters and its state, such as BatchNorm statistics, to main memory. */
   async readSnapshot(): Promise<Snapshot> {
     const { algorithm, runner } = this.device
     const [parameters, state] = await Promise.all([

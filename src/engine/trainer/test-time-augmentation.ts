@@ -58,13 +58,13 @@ export async function evaluateViews(
   { images, labels }: { images: StoredImages; labels: Uint8Array },
   { count, canFlip }: { count: ViewCount; canFlip: boolean },
 ): Promise<EvaluationResult> {
-  const { classes } = runner.model
+  const { classes: classCount } = runner.model
   const views = listViews(count, canFlip)
   const totalWeight = views.reduce((sum, { weight }) => sum + weight, 0)
-  const meanLogits = new Float32Array(labels.length * classes)
+  const meanLogits = new Float32Array(labels.length * classCount)
   const viewsPerCall = Math.max(1, Math.floor(MAX_IMAGES_PER_CALL / labels.length))
-  for (let first = 0; first < views.length; first += viewsPerCall) {
-    const viewsOfCall = views.slice(first, first + viewsPerCall)
+  for (let firstViewIndex = 0; firstViewIndex < views.length; firstViewIndex += viewsPerCall) {
+    const viewsOfCall = views.slice(firstViewIndex, firstViewIndex + viewsPerCall)
     // A test image may already have a crop, so the shifts are added and the flags toggled.
     const crops = Int8Array.from(
       viewsOfCall.flatMap(({ crop }) =>
@@ -94,12 +94,12 @@ export async function evaluateViews(
     lossSum: 0,
   }
   for (const [i, label] of labels.entries()) {
-    const logits = meanLogits.subarray(i * classes, (i + 1) * classes)
-    const largest = Math.max(...logits)
-    const sum = logits.reduce((total, value) => total + exp(value - largest), 0)
-    result.predictions[i] = logits.indexOf(largest)
-    result.probabilities[i] = 1 / sum
-    result.lossSum += ln(sum) - (logits[label] - largest)
+    const logits = meanLogits.subarray(i * classCount, (i + 1) * classCount)
+    const maxLogit = Math.max(...logits)
+    const expSum = logits.reduce((total, value) => total + exp(value - maxLogit), 0)
+    result.predictions[i] = logits.indexOf(maxLogit)
+    result.probabilities[i] = 1 / expSum
+    result.lossSum += ln(expSum) - (logits[label] - maxLogit)
   }
   return result
 }

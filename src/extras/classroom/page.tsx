@@ -54,6 +54,7 @@ export const classroomPage: PageExtra = {
       when: (state) => hasAssignment(state) || state.checking === true,
     },
   ],
+  /** Components that are inserted into named slots of the page, each while its `when` holds. */
   parts: {
     /** the buttons on the start page */
     doors: { Content: LeadClassButton },
@@ -102,6 +103,9 @@ export const classroomPage: PageExtra = {
       when: (_, { position }) => isAssignment(position.lesson),
     },
   },
+  /**
+   * The handlers of files that the user opens. The one with the highest priority is asked first.
+   */
   fileTypes: [
     {
       priority: 30,
@@ -115,10 +119,12 @@ export const classroomPage: PageExtra = {
       open: async (files) => (await importSubmissions()).addSubmissionFiles(files),
     },
   ],
+  /** While this holds, runs that other people start leave this tab out. */
   isOccupied: ({ composing, view }) => composing || view === 'assignment',
   start({ tab, actions }) {
     if (isEmbedded) return
     initializeClass(actions)
+    // The runs of an assignment are the rows of a table, which the tabs of a room can share.
     void waitForState((state) => hasAssignment(state) || state.room.sharedRows !== null)
       .then(() => import('./assignments/share-rows.ts'))
       .then(({ joinRowSharing }) => joinRowSharing(tab, actions))

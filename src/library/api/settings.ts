@@ -54,17 +54,18 @@ export async function planWithSettings<
     }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    // Issues get the names that the program has used. However, programs expect the errors of a rule
-    // under `algorithm.rule`, and those of an unknown algorithm under `algorithm.id`.
-    const names = Object.keys(settings ?? {}).filter(
+    // Each issue is renamed from the resolver's path to the name that the program has used. There
+    // are two exceptions: programs expect the errors of `rule`, their own update rule, under
+    // `algorithm.rule`, and those of an unknown algorithm under `algorithm.id`.
+    const givenNames = Object.keys(settings ?? {}).filter(
       (name) => name !== 'rule' && toSettingPath(name) !== `${name}.id`,
     )
-    const nameByPath = new Map(
-      names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : toSettingPath(name), name]),
+    const givenNameByPath = new Map(
+      givenNames.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : toSettingPath(name), name]),
     )
     throw new ConfigError(
       error.issues.map(({ field, message }) => ({
-        field: nameByPath.get(field) ?? field,
+        field: givenNameByPath.get(field) ?? field,
         message,
       })),
     )

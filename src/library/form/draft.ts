@@ -131,21 +131,24 @@ export function checkDraft(draft: Draft): CheckedDraft {
 }
 
 /**
- * Returns the fields whose values the run keeps, and those in `extraPaths`. The field `model`
- * offers only the models for the run's data.
+ * Returns the fields whose values no constraint resets in this run, and those in `extraPaths`. The
+ * field `model` offers only the models for the run's data.
  */
 export function listActiveFields(draft: Draft, extraPaths: readonly string[] = []): FieldSpec[] {
   const resolved = resolveDraft(draft)
-  return runFields
-    .flatMap((field) =>
-      field.kind === 'variant'
-        ? [field, ...field.variants[String(resolved.values[field.path])]]
-        : field,
-    )
-    .filter(({ path }) => isSettingKept(resolved, path) || extraPaths.includes(path))
-    .map((field) =>
-      field.path === 'model' ? getModelField(listModelsForData(resolved.config)) : field,
-    )
+  return (
+    runFields
+      // A variant field, such as the algorithm, brings the fields of its chosen option.
+      .flatMap((field) =>
+        field.kind === 'variant'
+          ? [field, ...field.variants[String(resolved.values[field.path])]]
+          : field,
+      )
+      .filter(({ path }) => isSettingKept(resolved, path) || extraPaths.includes(path))
+      .map((field) =>
+        field.path === 'model' ? getModelField(listModelsForData(resolved.config)) : field,
+      )
+  )
 }
 
 /** Caches the field `model` for each list of models, because the UI compares fields by identity. */
@@ -175,6 +178,7 @@ const partitionSettings = [
  */
 export function isFieldShown(path: string, draft: Draft, isSimulated: boolean): boolean {
   const { config, values, unused } = resolveDraft(draft)
+  // `unused` has, for each setting without an effect, the action of the constraint that says so.
   if (path === 'table' || path === (isSimulated ? 'links' : 'workers')) return false
   if (unused.get(path) === 'noteNoEffect') return false
   // New runs can get a later `trainerVersion` or `drawVersion` than the schema's default, so
@@ -216,7 +220,8 @@ export const removeDraftFields = (draft: Draft, ...paths: string[]): Draft =>
  * Returns the draft with another value in a field, and without the choices that conflict with it.
  */
 export function setDraftField(draft: Draft, path: string, value: string | boolean): Draft {
-  // With user data, the form does not ask for the partition, so it could not be corrected.
+  // With user data, the form does not ask for the partition. So a partition by indices is removed,
+  // because the user could not correct it.
   const losesIndices =
     path === 'dataset' &&
     draft.partition === 'own-indices' &&
@@ -238,7 +243,10 @@ export function setDraftField(draft: Draft, path: string, value: string | boolea
   }
 }
 
-/** Sets the recipe, and removes the choices that it makes itself. `usual` means no recipe. */
+/**
+ * Sets the recipe, and removes the user's choices of the settings that the recipe sets. `usual`
+ * means no recipe.
+ */
 function chooseRecipe(draft: Draft, recipe: string | boolean): Draft {
   const { origins } = resolveDraft({ recipe })
   const setsRunLength = [origins.steps, origins.epochs].includes('recipe')

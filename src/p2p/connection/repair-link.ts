@@ -1,7 +1,7 @@
 /*
- * Mail programs, chats and people damage links. A link to a room still has to lead there: otherwise
- * somebody sits alone in another room and nobody notices. Names and secrets of rooms contain only
- * letters, digits, - and _, so everything else in them is damage.
+ * Repairs links that mail programs, chats and people have damaged. A link to a room still has to
+ * lead there: otherwise somebody sits alone in another room and nobody notices. Names and secrets
+ * of rooms contain only letters, digits, - and _, so everything else in them is damage.
  */
 
 /**
@@ -26,11 +26,11 @@ const TRACKING_PARAMETER =
  * Longer texts are left alone: they are not names, secrets or settings, and would take long to
  * search.
  */
-const MAX_LENGTH = 1_000
+const MAX_REPAIRED_LENGTH = 1_000
 
 /** Removes what a sentence has left at the end of a link. */
 export const removeTrailingPunctuation = (text: string): string =>
-  text.length > MAX_LENGTH ? text : text.replace(TRAILING_PUNCTUATION, '')
+  text.length > MAX_REPAIRED_LENGTH ? text : text.replace(TRAILING_PUNCTUATION, '')
 
 /**
  * Repairs a URL: `#room=class-7&amp;secret=abc123.` becomes `#room=class-7&secret=abc123`. Intact
@@ -60,12 +60,12 @@ export function repairLink(address: URL): URL {
  */
 function removeTrackingParameters(address: string): string {
   const hashStart = findHash(address).start
-  const end = hashStart < 0 ? address.length : hashStart
-  const start = address.indexOf('?')
-  if (start < 0 || start > end) return address
-  const parameters = address.slice(start + 1, end).split('&')
+  const queryEnd = hashStart < 0 ? address.length : hashStart
+  const queryStart = address.indexOf('?')
+  if (queryStart < 0 || queryStart > queryEnd) return address
+  const parameters = address.slice(queryStart + 1, queryEnd).split('&')
   const query = parameters.filter((parameter) => !TRACKING_PARAMETER.test(parameter)).join('&')
-  return `${address.slice(0, start)}${query && `?${query}`}${address.slice(end)}`
+  return `${address.slice(0, queryStart)}${query && `?${query}`}${address.slice(queryEnd)}`
 }
 
 /**
@@ -76,11 +76,11 @@ function findHash(text: string): { start: number; length: number } {
   const start = text.indexOf('#')
   if (start >= 0) return { start, length: 1 }
   const encodedStart = text.search(ENCODED_HASH)
-  const separator = Math.max(
+  const parameterSeparatorIndex = Math.max(
     text.lastIndexOf('&', encodedStart),
     text.lastIndexOf('?', encodedStart),
   )
-  const isInFreeText = FREE_TEXT_PARAMETER.test(text.slice(separator + 1))
+  const isInFreeText = FREE_TEXT_PARAMETER.test(text.slice(parameterSeparatorIndex + 1))
   return { start: isInFreeText ? -1 : encodedStart, length: '%23'.length }
 }
 

@@ -1,7 +1,7 @@
 /*
- * IEEE 754 binary16, for vectors sent with half the bytes: 10 bits of mantissa, values up to 65504,
- * steps of 2^-24 around zero. Values are rounded to the nearest half, and ties to the even one.
- * Values that are too large become infinite. A NaN keeps the upper bits of its payload.
+ * IEEE 754 binary16 ("half"), for vectors sent with half the bytes: 10 bits of mantissa, values up
+ * to 65504, steps of 2^-24 around zero. Values are rounded to the nearest binary16, and ties to the
+ * even one. Values that are too large become infinite. A NaN keeps the upper bits of its payload.
  */
 
 const FLOAT32_INFINITY = 0x7f800000
@@ -10,11 +10,11 @@ const FLOAT16_INFINITY = 0x7c00
 const FLOAT32_BIAS = 127
 const BIAS_DIFFERENCE = FLOAT32_BIAS - 15
 /** 65520, the smallest float32 that rounds to infinity. */
-const FIRST_TOO_LARGE = 0x477ff000
+const MIN_OVERFLOW_BITS = 0x477ff000
 /** 2^-14, the smallest normal binary16. */
-const FIRST_NORMAL = 0x38800000
+const MIN_NORMAL_BITS = 0x38800000
 /** 2^-25, the largest float32 that rounds to zero. */
-const LAST_ZERO = 0x33000000
+const MAX_UNDERFLOW_BITS = 0x33000000
 
 export function toFloat16(values: Float32Array): Uint16Array {
   const bits = new Uint32Array(values.buffer, values.byteOffset, values.length)
@@ -35,11 +35,11 @@ function encodeHalf(bits: number): number {
   // A NaN needs a nonzero mantissa, so it gets the quiet bit if its upper ten bits are zero.
   if (magnitude > FLOAT32_INFINITY)
     return sign | FLOAT16_INFINITY | ((magnitude >>> 13) & 0x3ff || 0x200)
-  if (magnitude >= FIRST_TOO_LARGE) return sign | FLOAT16_INFINITY
+  if (magnitude >= MIN_OVERFLOW_BITS) return sign | FLOAT16_INFINITY
   // The subtraction changes the exponent's bias from 127 to 15.
-  if (magnitude >= FIRST_NORMAL)
+  if (magnitude >= MIN_NORMAL_BITS)
     return sign | shiftRightRounded(magnitude - (BIAS_DIFFERENCE << 23), 13)
-  if (magnitude <= LAST_ZERO) return sign
+  if (magnitude <= MAX_UNDERFLOW_BITS) return sign
   // A subnormal result is the mantissa with its implicit leading 1, in units of 2^-24.
   return sign | shiftRightRounded((magnitude & 0x7fffff) | 0x800000, 126 - (magnitude >>> 23))
 }
@@ -51,8 +51,8 @@ function encodeHalf(bits: number): number {
 function shiftRightRounded(value: number, places: number): number {
   const floor = value >>> places
   const remainder = value - (floor << places)
-  const half = 1 << (places - 1)
-  return remainder > half || (remainder === half && floor & 1) ? floor + 1 : floor
+  const midpoint = 1 << (places - 1)
+  return remainder > midpoint || (remainder === midpoint && floor & 1) ? floor + 1 : floor
 }
 
 function decodeHalf(half: number): number {

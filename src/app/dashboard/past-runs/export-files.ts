@@ -106,7 +106,7 @@ export async function savePng(
 const toFileSuffix = (chartTitle: string | null) => (chartTitle === null ? '' : ` ${chartTitle}`)
 
 /**
- * Draws the chart with this title, or all charts if `title` is null.
+ * Draws the chart with this title, or all charts if `chartTitle` is null.
  * @throws Error if there is nothing to draw
  */
 async function renderSvg(exportable: Exportable, chartTitle: string | null): Promise<SvgFile> {

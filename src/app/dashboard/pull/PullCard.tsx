@@ -1,6 +1,7 @@
 /*
  * The card "Where they pull": a drawing of each worker's gradient and update direction in the run
- * on screen, and two sentences that interpret the angles between them.
+ * on screen, and two sentences that interpret the angles between them. Both vectors are known from
+ * count sketches, which are short random projections that workers report at some steps.
  */
 
 import type { Disagreement } from '../../../cluster/index.ts'
@@ -77,10 +78,10 @@ function describeGradients({ gradientAngle }: Disagreement, { shards }: ShownRun
   if (gradientAngle < MAX_ALIGNED_DEGREES) return 'The gradients agree.'
   if (!shards) return 'The gradients differ.'
   const classSharesByRank = shards.map((counts) => counts.map((count) => count / sum(counts)))
-  const distancesToFirst = classSharesByRank.map((classShares) =>
+  const distancesToFirstWorker = classSharesByRank.map((classShares) =>
     sum(classShares.map((share, label) => Math.abs(share - classSharesByRank[0][label]))),
   )
-  const isSkewed = distancesToFirst.some((distance) => distance > MAX_IID_DISTANCE)
+  const isSkewed = distancesToFirstWorker.some((distance) => distance > MAX_IID_DISTANCE)
   return isSkewed
     ? 'Each gradient pulls toward its worker’s own classes.'
     : 'All have the same classes, but each has other mini-batches.'
@@ -91,6 +92,7 @@ function describeDirections(
   { config }: ShownRun,
 ): string {
   if (directionAngle === null) return ''
+  // `tracksSums` marks algorithms that rely on a sum over the workers that gossip preserves.
   const usesGradientTracking =
     findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
   if (directionAngle < MAX_ALIGNED_DEGREES)

@@ -1,6 +1,7 @@
 /*
  * Computes the widths of the links in the drawing of the topology, and places the labels that show
- * their bytes.
+ * their bytes. Each worker is drawn as a rectangular tile, and a link is the line between two
+ * tiles.
  */
 
 import type { GraphPoint } from './layout.ts'
@@ -53,11 +54,11 @@ export function placeLinkLabels(
       (position) => position !== null,
     )
     const isFree = (position: GraphPoint) =>
-      !tileCenters.some((center) => isCovering(position, center, tileSize)) &&
-      !otherLabels.some((center) => isCovering(position, center, LINK_LABEL_SIZE))
+      !tileCenters.some((center) => doesLabelOverlap(position, center, tileSize)) &&
+      !otherLabels.some((center) => doesLabelOverlap(position, center, LINK_LABEL_SIZE))
     const isMiddleShared = middles.some(
       (middle, otherIndex) =>
-        otherIndex !== index && isCovering(middles[index], middle, LINK_LABEL_SIZE),
+        otherIndex !== index && doesLabelOverlap(middles[index], middle, LINK_LABEL_SIZE),
     )
     const fractions = isMiddleShared ? LABEL_FRACTIONS.slice(1) : LABEL_FRACTIONS
     labelPositions.push(fractions.map((fraction) => findPoint(edge, fraction)).find(isFree) ?? null)
@@ -65,6 +66,7 @@ export function placeLinkLabels(
   return labelPositions
 }
 
-const isCovering = (label: GraphPoint, center: GraphPoint, size: Size) =>
+/** Whether a label centered at `label` overlaps the rectangle with this center and size. */
+const doesLabelOverlap = (label: GraphPoint, center: GraphPoint, size: Size) =>
   Math.abs(label.x - center.x) < (LINK_LABEL_SIZE.width + size.width) / 2 &&
   Math.abs(label.y - center.y) < (LINK_LABEL_SIZE.height + size.height) / 2

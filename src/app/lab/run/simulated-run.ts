@@ -20,6 +20,7 @@ import { pastRunTexts } from '../past-runs/texts.ts'
 import { addToLog } from '../store.ts'
 import type { PageWorker, WorkerRunEvent } from '../threads/page-worker.ts'
 
+/** What a simulated run needs from the page. */
 export interface SimulatingPage {
   trainingThread: Pick<PageWorker, 'post' | 'subscribeToRun' | 'unsubscribeFromRun'>
   datasetsUrl: string
@@ -31,7 +32,10 @@ export interface SimulatingPage {
   setBusy?(busy: boolean): void
 }
 
-/** Its `saved` is the checkpoint to resume from, and `userExamples` is the user's own training data. */
+/**
+ * The command that starts a simulation. Its `saved` is the checkpoint to resume from, and
+ * `userExamples` is the user's own training data.
+ */
 type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
 
 /** Training until a step that has already passed pauses at the end of the current round. */
@@ -45,7 +49,7 @@ export class SimulatedRun implements SimulationControls {
   /** Ends `save` with the states of all workers, or with null if the run is over first. */
   private resolveSave: ((workers: SimulatedWorkerState[] | null) => void) | null = null
   private listener: SimulationListener | null = null
-  /** Releases the run's lock, so that other tabs of this browser can continue it. */
+  /** Releases the run's lock, so that other tabs of this browser can continue the run. */
   private releaseLock: (() => void) | null = null
 
   constructor(private readonly page: SimulatingPage) {}
@@ -80,8 +84,8 @@ export class SimulatedRun implements SimulationControls {
   ): void {
     const id = bytesToHex(randomBytes(16))
     this.begin(id, config, { config, saved: savedWorkers, userExamples, evaluatesAtStart })
-    // The run's lock tells other tabs that it is training. The id is new, so the lock is always
-    // free.
+    // The lock tells other tabs of this browser that the run is training. The id is new, so the
+    // lock is always free.
     void takeRunLock(id).then((releaseLock) => {
       if (this.active && this.state?.id === id) this.releaseLock = releaseLock
       else releaseLock?.()
@@ -230,6 +234,9 @@ export class SimulatedRun implements SimulationControls {
         // Without a request from the user, the workers have only paused to be saved.
         if (this.isPauseRequested) this.updateState({ phase: 'paused' })
         break
+      /**
+       * 'stored' and 'unstored' say whether a checkpoint could be written to the browser's storage.
+       */
       case 'stored':
         this.updateState({
           simulation: {

@@ -18,8 +18,8 @@ import {
 import { findSilentMembers } from './silent.ts'
 
 /**
- * Others report a worker as overdue after 10 s at the earliest. So a worker with progress within
- * this shorter time is probably alive.
+ * A worker reports another one as overdue after 10 s at the earliest. So a worker that has made
+ * progress within this shorter time is probably alive.
  */
 const RECENT_PROGRESS_MS = 8_000
 const MAX_NAMED_CLASSES = 10
@@ -49,14 +49,15 @@ export const removeSilent: Rule = (status, { members, reports }) => {
   if (!silentIds) return null
   const silentMembers = members.filter(({ id }) => silentIds.includes(id))
 
-  // A single worker's complaint does not count against progress that the host sees itself.
+  // If only one worker reports an overdue message, the host trusts the progress that it sees
+  // itself.
   const stalls = members.map(({ report }) => report?.stalled)
-  const complaints = stalls.filter(
+  const overdueReports = stalls.filter(
     (stall) => stall?.roster === status.roster.number && stall.overdue,
   )
   const seemsAlive = ({ silenceMs }: Member) =>
     silenceMs < RECENT_PROGRESS_MS || status.phase === 'paused'
-  if (complaints.length === 1 && silentMembers.some(seemsAlive)) return null
+  if (overdueReports.length === 1 && silentMembers.some(seemsAlive)) return null
 
   const isNobodyToBlame = silentMembers.length === 0 || silentMembers.length === members.length
   if (isNobodyToBlame)
@@ -69,8 +70,8 @@ export const removeSilent: Rule = (status, { members, reports }) => {
 }
 
 /**
- * Renews the roster if a worker asks for that in `report.renew`. It does so after it has lost its
- * GPU or a link.
+ * Renews the roster if a worker asks for that in `report.renew`. A worker asks after it has lost
+ * its GPU or a link.
  */
 export const grantNewRoster: Rule = (status, { members }) => {
   const requester = members.find(({ report }) => report?.renew?.roster === status.roster.number)
@@ -125,14 +126,17 @@ function recordSentBytes(
  * a lower accuracy.
  */
 function describeLostClasses(status: RunStatus, removedMembers: readonly Member[]): string {
-  const shards = status.facts?.shards ?? []
-  if (shards.length < 2) return ''
-  const lostShards = removedMembers.map(({ id }) => shards[findWorkerNumber(status, id)] ?? [])
+  const classCountsByWorker = status.facts?.shards ?? []
+  if (classCountsByWorker.length < 2) return ''
+  const lostClassCounts = removedMembers.map(
+    ({ id }) => classCountsByWorker[findWorkerNumber(status, id)] ?? [],
+  )
   const countExamples = (countsByWorker: number[][], label: number) =>
     sum(countsByWorker.map((counts) => counts[label] ?? 0))
   const { classNames } = resolveInputFormat(status.config)
   const lostClasses = classNames.filter(
-    (_, label) => 2 * countExamples(lostShards, label) > countExamples(shards, label),
+    (_, label) =>
+      2 * countExamples(lostClassCounts, label) > countExamples(classCountsByWorker, label),
   )
   if (lostClasses.length === 0) return ''
   const overflowNote =
@@ -142,6 +146,7 @@ function describeLostClasses(status: RunStatus, removedMembers: readonly Member[
   return ` It has lost most examples of these classes: ${lostClasses.slice(0, MAX_NAMED_CLASSES).join(', ')}${overflowNote}.`
 }
 
+/** Gives the roster a new number and keeps its members, so that all begin their round again. */
 function renewRoster({ roster }: RunStatus, message: string): StatusChange {
   return { roster: { ...roster, number: roster.number + 1 }, message }
 }

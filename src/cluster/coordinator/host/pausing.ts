@@ -22,8 +22,8 @@ import {
 } from './observation.ts'
 
 /**
- * If a worker has really passed the pause, the pause is moved within seconds. One that still claims
- * to be ahead after this time reports a false step.
+ * If a worker has really passed the pause, the pause is moved within seconds. A worker that still
+ * claims to be ahead after this time reports a false step.
  */
 const FALSE_STEP_LIMIT_MS = 20_000
 
@@ -43,6 +43,7 @@ export function choosePauseStep(
 /** Returns the step that a worker had reached when it missed the pause, or 0. */
 const getStepPastPause = ({ report }: Member): number => report?.beyond ?? 0
 
+/** Moves the pause to the end of the round of the furthest worker that has missed it. */
 export const movePause: Rule = ({ config, until: pauseAtStep }, { members }) => {
   const maxPlausibleStep = findMaxPlausibleStep(config, members)
   const reportedSteps = members.map(getStepPastPause)

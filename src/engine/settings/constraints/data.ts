@@ -1,8 +1,9 @@
 /*
  * Constraints on the data, its partition, and client sampling. Each names settings, and has a
  * function that returns the reason why it applies to a run, or a falsy value. To drop a setting is
- * to reset it to its default; constraint.ts says for which front ends that is an error. "Own" data
- * is what the user brings, and the setting `secret` is a canary in the training text.
+ * to reset it to its default. `dropStrictlyIf` makes that an error for flags, files and programs,
+ * `dropIf` only for flags, and `dropLenientlyIf` never (constraint.ts). "Own" data is what the user
+ * brings, and the setting `secret` is a canary in the training text.
  */
 
 import { quoteValue } from '../../base/errors.ts'
@@ -56,17 +57,17 @@ const requiredWithClients = {
 const algorithmsWithSampling = listAlgorithmsWith('samplesWorkers')
 
 /**
- * Returns an error if the user's partition has another number of shards than `holderCount`. One
- * with more than `maxShards` is refused by the constraint on `indices`.
+ * Returns an error if the user's partition has another number of shards than `workerOrClientCount`.
+ * A partition with more than `maxShards` is refused by the constraint on `indices`.
  */
 function explainShardMismatch(
   run: CheckedRun,
-  holderCount: number,
+  workerOrClientCount: number,
   maxShards = Number.POSITIVE_INFINITY,
 ): string | false {
-  const shardCount = getOwnIndices(run)?.shards.length ?? holderCount
+  const shardCount = getOwnIndices(run)?.shards.length ?? workerOrClientCount
   return (
-    shardCount !== holderCount &&
+    shardCount !== workerOrClientCount &&
     shardCount <= maxShards &&
     `allowed: ${shardCount}, one for each shard of the partition`
   )
@@ -184,11 +185,11 @@ export const dataConstraints: Constraint[] = [
   ),
   refuseIf('clients', (run) => usesClientSampling(run) && explainShardMismatch(run, run.clients)),
   refuseIf('trainImages', (run) => {
-    const indexEnd = getOwnIndices(run)?.end ?? 0
+    const minTrainImages = getOwnIndices(run)?.end ?? 0
     return (
       !findUserData(run) &&
-      indexEnd > run.trainImages &&
-      `allowed: at least ${indexEnd}, because the partition has the index ${indexEnd - 1}`
+      minTrainImages > run.trainImages &&
+      `allowed: at least ${minTrainImages}, because the partition has the index ${minTrainImages - 1}`
     )
   }),
   warnIf('heldOutImages', (run) => {
@@ -217,6 +218,9 @@ export const dataConstraints: Constraint[] = [
       !['iid', 'dirichlet'].includes(run.partition) &&
       `${run.formatWithValue('partition')} has sizes of its own`,
   ),
+  /**
+   * `shift` is feature skew. `whyNot` has the reason why a kind of data lacks a feature, or null.
+   */
   dropStrictlyIf('shift', ({ modality }) => modality.whyNot.featureSkew),
   refuseIf(
     'shift',

@@ -54,7 +54,7 @@ export function suggestForData(input: StageInput): StageLayers {
     classNames: data.classNames,
     workers,
     trainImages: countEpochExamples(data.count, workers, run.batchSize, data.hasTestSet),
-    // This version of the data pipeline keeps the test set that the files give.
+    // Version 7 of the data pipeline keeps the test set that the user's files have.
     ...(data.hasTestSet && { pipelineVersion: 7 }),
     ...versionRules.getFormerImageSettings(input, workers),
   })
@@ -92,23 +92,24 @@ function suggestForTables(
   { run, layerValues, versionRules }: StageInput,
 ): StageLayers {
   const { layout } = data
-  const { privacy, ...recipe } = buildTableRecipe(layout, workers)
-  const batchSize = 'batchSize' in layerValues ? run.batchSize : Number(recipe.batchSize)
+  const { privacy, ...tableRecipe } = buildTableRecipe(layout, workers)
+  const batchSize = 'batchSize' in layerValues ? run.batchSize : Number(tableRecipe.batchSize)
   // A layout without a version is from the legacy pipeline, whose epoch ignores the chosen batch.
   const trainImages = layout.version
     ? countEpochExamples(layout.rows, workers, batchSize)
-    : Number(recipe.trainImages)
+    : Number(tableRecipe.trainImages)
   const stepsFromEpochs = Math.round(run.epochs * Math.floor(trainImages / workers / batchSize))
   const chosenSteps = stepsFromEpochs || ('steps' in layerValues ? run.steps : undefined)
   const smallestShardRows = Math.min(data.minRows, layout.rows / workers)
   const replacesAlgorithm = versionRules.replacesTableAlgorithm && 'algorithm.id' in layerValues
   const hasChosenPrivacy = 'privacy.id' in layerValues || 'secureAggregation' in layerValues
+  // Secure aggregation works with pairwise masks, which need Web Crypto (`canMask`).
   const usesSecureAggregation = data.canMask && privacy?.id === 'masks' && !hasChosenPrivacy
   return [
     usesSecureAggregation &&
       createDatasetLayer({ secureAggregation: true }, NO_SECURE_AGGREGATION_NOTE),
     createDatasetLayer({
-      ...recipe,
+      ...tableRecipe,
       ...(replacesAlgorithm && { algorithm: undefined }),
       ...(run.model === 'mlp-ple' &&
         buildTableMlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),

@@ -5,7 +5,9 @@ import type { NamedRecipe, RecipeName } from '../recipes/named.ts'
 import type { UserDataFacts } from '../types.ts'
 
 /**
- * Everything that the resolver does differently for one version of the settings.
+ * Everything that the resolver does differently for one version of the settings. The resolver
+ * completes the user's explicit choices with defaults and recipes, which are presets. Settings such
+ * as `trainerVersion` and `drawVersion` select between former and current behavior.
  * `getVersionRules` in versions.ts says in which version each rule changed.
  */
 export interface VersionRules {
@@ -28,22 +30,31 @@ export interface VersionRules {
   usesQuickEvaluations: boolean
   /** Whether the user's images get an imported model's input size, and measured statistics. */
   adaptsImageFormat: boolean
-  /** Whether new runs with frozen BatchNorm get `trainerVersion` 8, which folds it. */
+  /**
+   * Whether new runs with frozen BatchNorm get `trainerVersion` 8, which folds BatchNorm into the
+   * convolution before it.
+   */
   foldsBatchNorm: boolean
-  /** Whether new runs with quick evaluations get `trainerVersion` 9, which makes all cheaper. */
+  /**
+   * Whether new runs with quick evaluations get `trainerVersion` 9, which makes all their
+   * evaluations cheaper.
+   */
   evaluatesCheaply: boolean
   /** Whether new runs get `drawVersion` 6, which balances the groups of a Dirichlet partition. */
   balancesGroups: boolean
   /** Whether recipes that shorten the tests of local models turn on `splitLocalTests`. */
   splitsLocalTests: boolean
   /**
-   * Whether text has a recipe, a `valueBits` below 32 turns compression on, and recipes adapt to
-   * flags that override a partial configuration file.
+   * Whether these three rules hold: text data has a recipe; a `valueBits` below 32 turns
+   * compression on; and recipes adapt to flags that override a partial configuration file.
    */
   recipesFollowChoices: boolean
   /** Whether starting from the pretrained backbone selects the linear-probe recipe. */
   backboneHasRecipe: boolean
-  /** Whether choosing an algorithm discards the algorithm hyperparameters of the table recipe. */
+  /**
+   * Whether choosing an algorithm discards the algorithm hyperparameters of the recipe for tabular
+   * data.
+   */
   replacesTableAlgorithm: boolean
   /** Constraints that apply in addition to the current ones. */
   formerConstraints: readonly Constraint[]

@@ -40,8 +40,8 @@ import type { VersionRules } from './version-rules.ts'
  * meaning.
  */
 const formerDefaults: readonly ((run: RunConfig) => SettingValues)[] = [
-  // Version 0 wrote every field that it had, but people can name it in a link or a sweep that
-  // leaves some out.
+  // Stored configurations of version 0 have every field, but a link or a sweep can name version 0
+  // and leave some out.
   () => ({ evaluateAveraged: 'always', 'algorithm.nesterov': false }),
   // Version 1 evaluated at exact multiples of `evaluateEvery`, even if workers were in the middle
   // of a round.
@@ -54,8 +54,8 @@ const formerDefaults: readonly ((run: RunConfig) => SettingValues)[] = [
     'algorithm.weighted': false,
     ...(run.defence !== 'none' && { defendAgainst: 'fixed-share' }),
   }),
-  // In version 4, FedAdagrad had FedAdam's momentum, and small shards and candidates were drawn
-  // without regard to the number of images.
+  // In version 4, FedAdagrad had FedAdam's momentum, and small shards and the candidates of client
+  // sampling were drawn without regard to the number of images.
   (run) => ({
     ...(run.algorithm.id === 'fedadagrad' && { 'algorithm.outerBeta': 0.9 }),
     ...(run.sizeAlpha + run.candidates > 0 && { drawVersion: 4 }),
@@ -80,7 +80,7 @@ export const isConfigVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
 
 /** Whether `trainerVersion` can make a difference. */
-const dependsOnTrainer = (run: RunConfig) =>
+const dependsOnTrainerVersion = (run: RunConfig) =>
   differsFromTrainerVersion6(run) || freezesBatchNorm(run) || run.quickEvaluations
 
 export const freezesBatchNorm = (run: RunConfig): boolean =>
@@ -128,7 +128,7 @@ export const versionSwitchConstraints = [
   ),
   dropLenientlyIf(
     'trainerVersion',
-    (run) => !dependsOnTrainer(run) && 'all versions train this run alike',
+    (run) => !dependsOnTrainerVersion(run) && 'all versions train this run alike',
   ),
 ]
 
@@ -159,7 +159,7 @@ export const constraintsUpToVersion6 = [
  * Up to version 6, a named recipe replaced the model's recipe, and had one learning rate for all
  * optimizers.
  */
-const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
+const recipesUpToVersion6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
   fast: {
     choices: {
       ...fastCnnSettings,
@@ -186,10 +186,10 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
   },
 }
 
-const recipesUpTo9: Partial<Record<RecipeName, NamedRecipe>> = {
+const recipesUpToVersion9: Partial<Record<RecipeName, NamedRecipe>> = {
   demo: { ...namedRecipes.demo, tuningByAlgorithm: undefined },
 }
-const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
+const recipesUpToVersion8: Partial<Record<RecipeName, NamedRecipe>> = {
   'cifar10-resnet20': {
     ...namedRecipes['cifar10-resnet20'],
     shortRunTuning: undefined,
@@ -201,22 +201,25 @@ const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
     choices: { ...namedRecipes['cifar10-lora'].choices, testImages: undefined },
   },
 }
-const algorithmRecipesUpTo6: Partial<Record<string, SettingValues>> = {
+const algorithmRecipesUpToVersion6: Partial<Record<string, SettingValues>> = {
   dpa: { learningRate: 0.2 },
   'dpa-1g': { learningRate: 0.2 },
 }
-const recipeNamesUpTo6: readonly unknown[] = ['usual', 'fast', 'slow-network', 'photos']
+const recipeNamesUpToVersion6: readonly unknown[] = ['usual', 'fast', 'slow-network', 'photos']
 
-/** Returns the rules of a version. The interface `VersionRules` explains each of them. */
+/**
+ * Returns the rules of a version. The interface `VersionRules` explains each of them. `frontEnd`
+ * says where the settings come from, such as flags, a file, or a program that uses the library.
+ */
 export function getVersionRules({
   version = CONFIG_VERSION,
   versionOfRecipes = version,
   frontEnd = 'program',
 }: Pick<ResolveOptions, 'version' | 'versionOfRecipes' | 'frontEnd'>): VersionRules {
-  const isUpTo6 = versionOfRecipes <= 6
-  const isProgramUpTo6 = isUpTo6 && frontEnd === 'program'
+  const hasRecipesUpToVersion6 = versionOfRecipes <= 6
+  const isProgramUpToVersion6 = hasRecipesUpToVersion6 && frontEnd === 'program'
   const formerConstraints = constraintsUpToVersion6.filter(({ action }) =>
-    isProgramUpTo6 ? action === 'dropStrictly' : isUpTo6,
+    isProgramUpToVersion6 ? action === 'dropStrictly' : hasRecipesUpToVersion6,
   )
   if (version < 8) formerConstraints.push(disjointShardsConstraint)
 
@@ -224,22 +227,22 @@ export function getVersionRules({
     getDefaults(run, choices = {}) {
       // Programs pass a config.json without its version. A current one would have `trainerVersion`,
       // which overrides this default.
-      const assumesTrainer6 =
+      const assumesTrainerVersion6 =
         frontEnd === 'program' && isCompleteConfig(choices) && differsFromTrainerVersion6(run)
       const changedDefaults = formerDefaults.slice(version).map((getValues) => getValues(run))
-      return Object.assign(assumesTrainer6 ? { trainerVersion: 6 } : {}, ...changedDefaults)
+      return Object.assign(assumesTrainerVersion6 ? { trainerVersion: 6 } : {}, ...changedDefaults)
     },
     hasModelRecipes({ recipe }) {
       if (recipe === undefined) return versionOfRecipes >= 6
-      return !(isUpTo6 && recipeNamesUpTo6.includes(recipe))
+      return !(hasRecipesUpToVersion6 && recipeNamesUpToVersion6.includes(recipe))
     },
     formerNamedRecipes: {
-      ...(versionOfRecipes <= 9 && recipesUpTo9),
-      ...(versionOfRecipes <= 8 && recipesUpTo8),
-      ...(isUpTo6 && recipesUpTo6),
+      ...(versionOfRecipes <= 9 && recipesUpToVersion9),
+      ...(versionOfRecipes <= 8 && recipesUpToVersion8),
+      ...(hasRecipesUpToVersion6 && recipesUpToVersion6),
     },
-    formerAlgorithmRecipes: isUpTo6 ? algorithmRecipesUpTo6 : {},
-    hasCifarTuning: !isUpTo6,
+    formerAlgorithmRecipes: hasRecipesUpToVersion6 ? algorithmRecipesUpToVersion6 : {},
+    hasCifarTuning: !hasRecipesUpToVersion6,
     adaptsToWorkers: versionOfRecipes >= 8,
     usesQuickEvaluations: versionOfRecipes >= 8,
     adaptsImageFormat: version >= 8,
@@ -247,14 +250,14 @@ export function getVersionRules({
     evaluatesCheaply: version >= 10,
     balancesGroups: version >= 9,
     splitsLocalTests: versionOfRecipes >= 9,
-    recipesFollowChoices: !isUpTo6,
-    backboneHasRecipe: frontEnd === 'flags' || (!isUpTo6 && frontEnd !== 'internal'),
-    replacesTableAlgorithm: isProgramUpTo6,
+    recipesFollowChoices: !hasRecipesUpToVersion6,
+    backboneHasRecipe: frontEnd === 'flags' || (!hasRecipesUpToVersion6 && frontEnd !== 'internal'),
+    replacesTableAlgorithm: isProgramUpToVersion6,
     formerConstraints,
     // Up to version 6, programs kept unused settings, a few of which change the rounding. A file
     // keeps them because flags that are applied afterwards may give them a use.
     keepsUnusedSetting: (constraint) =>
-      isProgramUpTo6 ||
+      isProgramUpToVersion6 ||
       frontEnd === 'internal' ||
       (frontEnd === 'file' && !constraintsUpToVersion6.includes(constraint)),
     getFormerImageSettings({ data, run, layerValues }, workers) {
@@ -289,7 +292,7 @@ export function getFileLayerValues({ values, config }: ResolvedSettings): Settin
   const hasNeutralDrawVersion = config.drawVersion === 5 && !needsBalancedGroups(config)
   return {
     ...values,
-    ...(!dependsOnTrainer(config) && { trainerVersion: undefined }),
+    ...(!dependsOnTrainerVersion(config) && { trainerVersion: undefined }),
     ...(hasNeutralDrawVersion && { drawVersion: undefined }),
   }
 }

@@ -4,7 +4,7 @@ import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import { renderSvg } from './drawing.ts'
 import { drawFigure, figureWidths } from './figure.ts'
-import { FIRST_CHARACTER, GLYPH_WIDTHS, loadFont, toPrintableText } from './font.ts'
+import { FIRST_CHARACTER_CODE, GLYPH_WIDTHS, loadFont, toPrintableText } from './font.ts'
 import { buildMethodFigure, listSweepMethods } from './methods.ts'
 import { buildRunNotebook, buildSweepNotebook } from './notebook.ts'
 import { renderPdf } from './pdf.ts'
@@ -164,7 +164,7 @@ it('knows the widths of the letters in the font', async () => {
   expect(text).toBe('Dirichlet alpha 0.1 (%), GT-DSUM: "each-round" - e')
   for (const letter of text) {
     const code = letter.charCodeAt(0)
-    expect([letter, GLYPH_WIDTHS[code - FIRST_CHARACTER]]).toEqual([
+    expect([letter, GLYPH_WIDTHS[code - FIRST_CHARACTER_CODE]]).toEqual([
       letter,
       font.readUInt16BE(metrics + 4 * glyphOf(code)),
     ])

@@ -1,7 +1,7 @@
 /*
- * The font of figures as PDF: KaTeX's sans serif, which is that of LaTeX. It is written into each
- * file, because publishers refuse files that lack their fonts, even the usual ones. Its license
- * (SIL Open Font License 1.1) is in the file itself.
+ * The font of figures that are exported as PDF: KaTeX's sans serif, which is that of LaTeX. It is
+ * embedded in each PDF, because publishers refuse files that lack their fonts, even the standard
+ * ones. Its license (SIL Open Font License 1.1) is in the font file itself.
  */
 
 /** The widths of the characters from the space to the tilde, in thousandths of the font's size. */
@@ -23,14 +23,15 @@ export const GLYPH_WIDTHS: readonly number[] = [
     250, 250, 250, 500,
   ],
 ]
-export const FIRST_CHARACTER = 32
+export const FIRST_CHARACTER_CODE = 32
 const FALLBACK_WIDTH = 1_000
 
-/** The width of a text. */
-export const measureText = (text: string, size: number): number =>
-  (size / 1_000) *
+/** Returns the width of a text, in the unit of the font size. */
+export const measureText = (text: string, fontSize: number): number =>
+  (fontSize / 1_000) *
   [...text].reduce(
-    (sum, letter) => sum + (GLYPH_WIDTHS[letter.charCodeAt(0) - FIRST_CHARACTER] ?? FALLBACK_WIDTH),
+    (sum, letter) =>
+      sum + (GLYPH_WIDTHS[letter.charCodeAt(0) - FIRST_CHARACTER_CODE] ?? FALLBACK_WIDTH),
     0,
   )
 
@@ -45,7 +46,7 @@ const greekNames: Readonly<Record<string, string>> = {
   µ: 'mu',
   σ: 'sigma',
 }
-const UNSUPPORTED = /[^ -~]|[<>\\`{|}]/g
+const UNSUPPORTED_CHARACTER_PATTERN = /[^ -~]|[<>\\`{|}]/g
 
 /** Converts a text to the characters that the font has, with a question mark for each other one. */
 export const toPrintableText = (text: string): string =>
@@ -56,16 +57,16 @@ export const toPrintableText = (text: string): string =>
     .replace(/[–—−]/g, '-')
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')
-    .replace(UNSUPPORTED, '?')
+    .replace(UNSUPPORTED_CHARACTER_PATTERN, '?')
 
 const fontUrl = new URL('./KaTeX_SansSerif-Regular.ttf', import.meta.url)
 
-/** The file of the font. */
+/** Returns the bytes of the font file, in Node or in a browser. */
 export async function loadFont(): Promise<Uint8Array> {
   if (typeof location === 'undefined') {
     // The name is a variable, so that the bundler of pages ignores it.
-    const fileSystem = 'node:fs/promises'
-    const { readFile } = await import(/* @vite-ignore */ fileSystem)
+    const moduleName = 'node:fs/promises'
+    const { readFile } = await import(/* @vite-ignore */ moduleName)
     return readFile(fontUrl)
   }
   const response = await fetch(fontUrl)

@@ -1,6 +1,6 @@
 import { strToU8, zlibSync } from 'fflate'
 import { type Drawing, EDGE_WIDTH, roundLength, type Shape } from './drawing.ts'
-import { FIRST_CHARACTER, GLYPH_WIDTHS, measureText, toPrintableText } from './font.ts'
+import { FIRST_CHARACTER_CODE, GLYPH_WIDTHS, measureText, toPrintableText } from './font.ts'
 
 /*
  * Writes a drawing as PDF (ISO 32000-1): one page that is as large as the drawing, with its font
@@ -24,14 +24,14 @@ export function renderPdf(
     `1 0 0 -1 0 ${height} cm 1 j`,
     ...shapes.map((shape) => `/G${opacities.indexOf(getOpacity(shape))} gs ${renderShape(shape)}`),
   ]
-  const lastCharacter = FIRST_CHARACTER + GLYPH_WIDTHS.length - 1
+  const lastCharacter = FIRST_CHARACTER_CODE + GLYPH_WIDTHS.length - 1
   // The objects are numbered from 1 in this order, and `5 0 R` refers to the fifth.
   return assembleFile([
     '<< /Type /Catalog /Pages 2 0 R >>',
     '<< /Type /Pages /Kids [3 0 R] /Count 1 >>',
     `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 ${width} ${height}] /Contents 4 0 R /Resources << /Font << /F 5 0 R >> /ExtGState << ${graphicsStates} >> >> >>`,
     buildStream(strToU8(content.join('\n'))),
-    `<< /Type /Font /Subtype /TrueType /BaseFont /${FONT} /Encoding /WinAnsiEncoding /FirstChar ${FIRST_CHARACTER} /LastChar ${lastCharacter} /Widths [${GLYPH_WIDTHS.join(' ')}] /FontDescriptor 6 0 R >>`,
+    `<< /Type /Font /Subtype /TrueType /BaseFont /${FONT} /Encoding /WinAnsiEncoding /FirstChar ${FIRST_CHARACTER_CODE} /LastChar ${lastCharacter} /Widths [${GLYPH_WIDTHS.join(' ')}] /FontDescriptor 6 0 R >>`,
     `<< /Type /FontDescriptor /FontName /${FONT} /Flags 32 ${FONT_METRICS} /FontFile2 7 0 R >>`,
     buildStream(font, ` /Length1 ${font.length}`),
     `<< /Title ${formatString(title)} /Producer ${formatString('Tabswarm')} >>`,

@@ -14,7 +14,7 @@ import {
 import { type Experiment, type QuadraticMethodId, quadraticMethods } from './experiment.ts'
 import { computeEuclideanDistance, computeOptimum, createQuadraticProblem } from './problem.ts'
 
-/** The path of one algorithm to the optimum. */
+/** The progress of one algorithm toward the optimum. */
 export interface Curve {
   method: QuadraticMethodId
   /** Number of entries that top-k keeps; null for an algorithm that sends everything. */
@@ -24,7 +24,10 @@ export interface Curve {
    * step and after each one. A run that diverged has fewer.
    */
   distances: number[]
-  /** These points as [x, y], at the same steps. Empty with more than two dimensions. */
+  /**
+   * The points where the algorithm is evaluated, as [x, y], at the same steps as `distances`. Empty
+   * with more than two dimensions.
+   */
   path: [number, number][]
   diverged: boolean
 }
@@ -62,14 +65,15 @@ export async function runCurve(
   const { algorithm, hyperparameters } = quadraticMethods[method]
   const definition = findAlgorithm(algorithm)
   if (!definition) throw new RangeError(`no algorithm ${algorithm}`)
+  // Each worker has an objective of its own, with its own minimizer.
   const workers = problem.minimizer.length
   const dimension = problem.start.length
-  const target = computeOptimum(problem)
+  const optimum = computeOptimum(problem)
   const scratch = createPlainVectorSpace(dimension).zeros()
   const compressor = exactTopK(k ?? dimension)
   const curve: Curve = { method, k, distances: [], path: [], diverged: false }
   const recordPoint = (point: ArrayLike<number>) => {
-    curve.distances.push(computeEuclideanDistance(point, target))
+    curve.distances.push(computeEuclideanDistance(point, optimum))
     if (dimension === 2) curve.path.push([point[0], point[1]])
   }
   recordPoint(problem.start)
@@ -89,8 +93,8 @@ export async function runCurve(
         compressor,
         resetCompressor: compressor,
         matrices: [mixingMatrix('complete', workers)],
-        // The GMC paper, whose experiment this repeats, uses a server too. In one process it is
-        // also faster than all-gather.
+        // The paper on global momentum compression (GMC), whose experiment this repeats, uses a
+        // server too. In one process, a server is also faster than all-gather.
         exchange: { aggregation: 'server' },
         learningRate: Array.from({ length: experiment.steps }, () => experiment.learningRate),
         weightDecay: 0,
@@ -100,7 +104,7 @@ export async function runCurve(
       async (_, workers) => {
         const point = await computeMeanEvaluationPoint(workers, scratch)
         // This condition is also true for NaN.
-        if (!(computeEuclideanDistance(point, target) <= DIVERGENCE_FACTOR * curve.distances[0]))
+        if (!(computeEuclideanDistance(point, optimum) <= DIVERGENCE_FACTOR * curve.distances[0]))
           throw new DivergenceError()
         recordPoint(point)
         if (performance.now() - lastYieldMs < YIELD_INTERVAL_MS) return

@@ -5,7 +5,7 @@
 
 import { randomStream } from '../../../engine/index.ts'
 
-/** F(w) = mean over workers i of 1/2 sum_d curvature_id (w_d - minimizer_id)^2. */
+/** F(w) = mean over workers i of 1/2 sum over d of curvature[i][d] (w[d] - minimizer[i][d])^2. */
 export interface QuadraticProblem {
   /** curvature[worker][dimension], above 0. */
   curvature: number[][]

@@ -38,10 +38,10 @@ type BinaryOperation = 'add' | 'multiply'
 type ValueOfKind<Name extends Value['kind']> = Extract<Value, { kind: Name }>
 
 /**
- * Returns the axes of x along which a tensor that is broadcast to x has more than one value, in the
- * memory order of x. Shapes are aligned at their last axes.
+ * Takes a tensor of `otherShape` that is broadcast to x, and returns the axes of x along which that
+ * tensor has more than one value, in the memory order of x. Shapes are aligned at their last axes.
  */
-function findSharedAxes(x: View, otherShape: number[]): number[] {
+function findVaryingAxes(x: View, otherShape: number[]): number[] {
   const shape = getViewShape(x)
   if (String(computeBroadcastShape(shape, otherShape)) !== String(shape))
     throw createImportError(`cannot combine [${shape}] with [${otherShape}]`)
@@ -54,7 +54,8 @@ function findSharedAxes(x: View, otherShape: number[]): number[] {
 }
 
 /**
- * Arranges a parameter along these axes of an activation of this rank, to which it is broadcast.
+ * Orders a parameter's values by the given axes of the activation to which it is broadcast. `rank`
+ * is the activation's number of axes.
  */
 const alignParameter = (parameter: Parameter, axes: number[], rank: number) =>
   arrangeParameter(
@@ -103,18 +104,18 @@ function combineWithParameter(
   parameter: Parameter,
 ): Activation {
   const { writer } = context
-  const axes = findSharedAxes(x, parameter.shape)
+  const axes = findVaryingAxes(x, parameter.shape)
   const tensor = alignParameter(parameter, axes, x.axes.length)
   const [, tensorShape] = tensor
-  const size = computeProduct(tensorShape)
-  const arranged = writer.moveInnermost(x, axes, /* asOneAxis */ size === 1)
+  const parameterSize = computeProduct(tensorShape)
+  const arranged = writer.moveInnermost(x, axes, /* asOneAxis */ parameterSize === 1)
   const previousStep = writer.getStep(writer.skipReshape(arranged.wire))
-  // A bias after a Linear layer without one becomes that layer's bias.
+  // A bias that is added after a Linear layer without a bias becomes that layer's bias.
   if (
     operation === 'add' &&
     previousStep?.op === 'dense' &&
     previousStep.tensors?.length === 1 &&
-    previousStep.out === size
+    previousStep.out === parameterSize
   )
     return toActivation({
       axes: arranged.axes,
@@ -122,7 +123,7 @@ function combineWithParameter(
     })
   const wireShape = writer.getShape(arranged.wire)
   const firstAxis = wireShape.findLastIndex(
-    (_, axis) => computeProduct(wireShape.slice(axis)) === size,
+    (_, axis) => computeProduct(wireShape.slice(axis)) === parameterSize,
   )
   const shape = wireShape.slice(firstAxis)
   return context.addStep(arranged, {
@@ -153,18 +154,21 @@ function attachAffineParameter(
 function addTokensStep(
   context: NodeContext,
   { token, x, shape }: ValueOfKind<'tokensWithClassToken'>,
-  position: Parameter,
+  positionEmbedding: Parameter,
 ): Activation {
   const [, tokenCount, width] = shape
-  if (String(position.shape.slice(-2)) !== String([tokenCount, width]))
-    throw createImportError(`adds [${position.shape}] to ${tokenCount} tokens of ${width}`)
-  const rows = context.writer.reshape(
+  if (String(positionEmbedding.shape.slice(-2)) !== String([tokenCount, width]))
+    throw createImportError(`adds [${positionEmbedding.shape}] to ${tokenCount} tokens of ${width}`)
+  const patchTokensWire = context.writer.reshape(
     context.writer.moveInnermost(x, [1, 2], /* asOneAxis */ false).wire,
     [tokenCount - 1, width],
   )
-  const tensors = [arrangeParameter(token, [2]), alignParameter(position, [1, 2], 3)]
+  const tensors = [arrangeParameter(token, [2]), alignParameter(positionEmbedding, [1, 2], 3)]
   return context.addStep(
-    { wire: rows, axes: [x.axes[0], createAxis(tokenCount, width), createAxis(width, 1)] },
+    {
+      wire: patchTokensWire,
+      axes: [x.axes[0], createAxis(tokenCount, width), createAxis(width, 1)],
+    },
     { op: 'tokens', tensors },
   )
 }
@@ -175,7 +179,7 @@ function applyDropoutMask(
   x: Activation,
   { shape, keepProbability, factor }: ValueOfKind<'mask'>,
 ): Activation {
-  const axes = findSharedAxes(x, shape)
+  const axes = findVaryingAxes(x, shape)
   if (
     keepProbability === undefined ||
     axes.length > 1 ||
@@ -196,12 +200,12 @@ function applyDropoutMask(
 
 /** Recognizes x (1 + erf(x / sqrt 2)) / 2, which is how opsets before 20 spell GELU. */
 function completeGelu(context: NodeContext, x: Activation, erf: ValueOfKind<'erf'>): Activation {
-  const hasSameInput =
+  const hasSameInputAsErf =
     erf.x.wire === x.wire &&
     JSON.stringify(erf.x.axes) === JSON.stringify(x.axes) &&
     x.offset === 0 &&
     erf.x.offset === 0
-  if (!hasSameInput || !isNear(erf.x.factor, Math.SQRT1_2) || !isNear(erf.offset, erf.factor))
+  if (!hasSameInputAsErf || !isNear(erf.x.factor, Math.SQRT1_2) || !isNear(erf.offset, erf.factor))
     throw createOperandError(erf)
   return { ...context.addStep(x, { op: 'gelu' }), factor: 2 * x.factor * erf.factor }
 }
@@ -223,7 +227,7 @@ function combineActivations(
   if (a.axes.length !== b.axes.length)
     throw createImportError(`cannot combine [${getViewShape(a)}] with [${getViewShape(b)}]`)
   if (String(getViewShape(a)) !== String(getViewShape(b))) {
-    const axes = findSharedAxes(a, getViewShape(b))
+    const axes = findVaryingAxes(a, getViewShape(b))
     const arranged = writer.moveInnermost(a, axes)
     const gate = writer.reshape(writer.moveInnermost(b, axes).wire, [
       multiplySizes(axes.flatMap((axis) => a.axes[axis])),
@@ -237,12 +241,12 @@ function combineActivations(
   if (b.axes.flat().length < a.axes.flat().length)
     return combineActivations(context, operation, b, a)
   const bWire = writer.arrangeLike(a, sortByMemoryOrder(a.axes.flat()), b)
-  const fuseGate = (x: number, gate: number): Activation | undefined => {
-    const step = writer.getStep(gate)
-    if (operation !== 'multiply' || step?.op !== 'activation' || step.from[0] !== x)
+  const fuseGate = (inputWire: number, gateWire: number): Activation | undefined => {
+    const step = writer.getStep(gateWire)
+    if (operation !== 'multiply' || step?.op !== 'activation' || step.from[0] !== inputWire)
       return undefined
     const fn = gatedActivations[step.fn as keyof typeof gatedActivations]
-    return fn && context.addStep({ wire: x, axes: a.axes }, { op: 'activation', fn })
+    return fn && context.addStep({ wire: inputWire, axes: a.axes }, { op: 'activation', fn })
   }
   const fusedActivation = fuseGate(a.wire, bWire) ?? fuseGate(bWire, a.wire)
   if (fusedActivation) return fusedActivation
@@ -278,10 +282,10 @@ export function combineValues(
       combineValues(context, operation, context.finishGroupNorm(a), b)
     )
   if (b.kind === 'constant') {
-    const isTensor =
+    const needsFullTensor =
       a.kind === 'tokensWithClassToken' ||
       (a.kind === 'activation' && b.values.some((value) => value !== b.values[0]))
-    return isTensor
+    return needsFullTensor
       ? combineValues(context, operation, a, context.toFrozenParameter(b))
       : combineWithScalar(operation, a, b)
   }
@@ -320,13 +324,13 @@ function mapInput(
     : mapActivation()
 }
 
-const minusOne = createConstant([], () => -1)
+const minusOneConstant = createConstant([], () => -1)
 const negateInput = (context: NodeContext, i: number) =>
   mapInput(
     context,
     i,
     (value) => -value,
-    () => combineValues(context, 'multiply', context.getInput(i), minusOne),
+    () => combineValues(context, 'multiply', context.getInput(i), minusOneConstant),
   )
 const invertInput = (context: NodeContext, i: number) =>
   mapInput(

@@ -6,20 +6,21 @@ import { useOpenedModel } from './imported-model.ts'
 import { importTexts } from './texts.ts'
 
 /**
- * Shows the file and the normalization of an imported model in the settings form, in place of its
- * layer graph, which cannot be edited by hand.
+ * Shows the file and the input normalization of an imported model in the settings form, in place of
+ * its layer graph, which cannot be edited by hand.
+ * @param layers the layer graph as JSON
  */
 export function ImportedModel({ layers }: { layers: string }) {
   const { label, help, names } = importTexts.normalization
   const { file, normalization } = readLayerGraph(layers)
   const { parsedModel } = useOpenedModel()
-  const value = JSON.stringify(normalization)
+  const normalizationJson = JSON.stringify(normalization)
   const options = Object.entries(normalizations).map(([name, preset]) => ({
     value: JSON.stringify(preset),
     label: names[name],
   }))
-  if (normalization !== 'dataset' && !options.some((option) => option.value === value))
-    options.push({ value, label: `${normalization.mean}/${normalization.std}` })
+  if (normalization !== 'dataset' && !options.some((option) => option.value === normalizationJson))
+    options.push({ value: normalizationJson, label: `${normalization.mean}/${normalization.std}` })
   return (
     <>
       <TextInput
@@ -37,7 +38,7 @@ export function ImportedModel({ layers }: { layers: string }) {
         <LazySelect
           name="normalization"
           label={label}
-          value={value}
+          value={normalizationJson}
           data={options}
           onChange={(selectedValue) =>
             selectedValue &&

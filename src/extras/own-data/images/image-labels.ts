@@ -30,26 +30,30 @@ export interface SideFile {
   text(): Promise<string>
 }
 
-const TABLE_FILE = /\.(?:csv|tsv)$/i
-const WORDNET_FILE = /(?:^|\/)words\.txt$/i
-/** Tables that hold no labels: the owners of the images, or a sample submission for Kaggle. */
-const UNRELATED_TABLE_FILE = /(?:^|\/)owners\.csv$|submission/i
-const IMAGE_EXTENSION = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
+const TABLE_FILE_PATTERN = /\.(?:csv|tsv)$/i
+const WORDNET_FILE_PATTERN = /(?:^|\/)words\.txt$/i
+/**
+ * Tables that hold no labels: the one that says who owns each image, or a sample submission for
+ * Kaggle.
+ */
+const UNRELATED_TABLE_PATTERN = /(?:^|\/)owners\.csv$|submission/i
+const IMAGE_EXTENSION_PATTERN = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
 /** The names of label columns, in lower case and without separators. */
-const LABEL_COLUMN =
+const LABEL_COLUMN_PATTERN =
   /^(?:(?:class|label|category)(?:name|label|id)?s?|categories|breed|species|target|diagnosis|tags?)$/
 /** The names of columns that cannot hold labels: row numbers and owners. */
-const NON_LABEL_COLUMN = /^(?:|index|owner)$/i
-const WORDNET_ID = /^n\d{8}$/
+const NON_LABEL_COLUMN_PATTERN = /^(?:|index|owner)$/i
+const WORDNET_ID_PATTERN = /^n\d{8}$/
 /** `cat.0`, `cat_0`, `cat-0`, `cat 0`, `cat (0)` and `cat0` */
-const NUMBERED_NAME = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u
+const NUMBERED_NAME_PATTERN = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u
 /** Cameras and programs begin file names with these words, which are therefore no classes. */
-const CAMERA_PREFIX =
+const CAMERA_PREFIX_PATTERN =
   /^(?:img|imag|image|dsc[nf]?|dcim|gopr|pxl|vid|mvi|p|pic|pict|image|photo|foto|bild|scan|frame|file|screen ?shot|whatsapp image|untitled)\b|_\d{8}/i
 
 /** Returns whether a file may hold labels, so that it should be passed to `findClasses`. */
 export const isPossibleLabelFile = (file: string): boolean =>
-  (TABLE_FILE.test(file) || WORDNET_FILE.test(file)) && !UNRELATED_TABLE_FILE.test(file)
+  (TABLE_FILE_PATTERN.test(file) || WORDNET_FILE_PATTERN.test(file)) &&
+  !UNRELATED_TABLE_PATTERN.test(file)
 
 /**
  * Finds the classes of images: by their folders, or else by a table or the names of the files.
@@ -60,10 +64,10 @@ export async function findClasses(
   imagePaths: readonly string[],
   sideFiles: readonly SideFile[],
 ): Promise<FolderOfClasses> {
-  const tables = sideFiles.filter(({ file }) => TABLE_FILE.test(file))
-  // The folders alone may give a single class or an error. That result is used if nothing else has
-  // labels.
-  let folderResult: unknown
+  const tables = sideFiles.filter(({ file }) => TABLE_FILE_PATTERN.test(file))
+  // The folders alone may give a single class or an error. That result is used if neither a table
+  // nor the file names have labels.
+  let folderResultOrError: unknown
   try {
     const foundClasses = findClassesInFolders(imagePaths)
     if (foundClasses.classes.length > 1) {
@@ -73,15 +77,15 @@ export async function findClasses(
         ...(warning && { notes: [warning] }),
       }
     }
-    folderResult = foundClasses
+    folderResultOrError = foundClasses
   } catch (error) {
-    folderResult = error
+    folderResultOrError = error
   }
   const foundClasses =
     (await findClassesInTables(imagePaths, tables)) ?? findClassesInFileNames(imagePaths)
   if (foundClasses) return foundClasses
-  if (folderResult instanceof Error) throw folderResult
-  return folderResult as FolderOfClasses
+  if (folderResultOrError instanceof Error) throw folderResultOrError
+  return folderResultOrError as FolderOfClasses
 }
 
 /** Renames classes from their WordNet ids to the words in `words.txt`. */
@@ -89,8 +93,8 @@ async function applyWordnetNames(
   foundClasses: FolderOfClasses,
   sideFiles: readonly SideFile[],
 ): Promise<FolderOfClasses> {
-  const wordsFile = sideFiles.find(({ file }) => WORDNET_FILE.test(file))
-  if (!wordsFile || !foundClasses.classes.every(({ folder }) => WORDNET_ID.test(folder)))
+  const wordsFile = sideFiles.find(({ file }) => WORDNET_FILE_PATTERN.test(file))
+  if (!wordsFile || !foundClasses.classes.every(({ folder }) => WORDNET_ID_PATTERN.test(folder)))
     return foundClasses
   const lines = (await readSideFile(wordsFile)).split('\n').map((line) => line.split('\t'))
   const synonymsById = new Map(
@@ -98,16 +102,17 @@ async function applyWordnetNames(
   )
   const getSynonyms = ({ folder }: ImageClass) => synonymsById.get(folder) || folder
   const getFirstSynonym = (imageClass: ImageClass) => getSynonyms(imageClass).split(',')[0]
-  const isShared = (imageClass: ImageClass, getName: typeof getSynonyms) =>
+  const isNameAmbiguous = (imageClass: ImageClass, getName: typeof getSynonyms) =>
     foundClasses.classes.some(
       (other) => other !== imageClass && foldName(getName(other)) === foldName(getName(imageClass)),
     )
   const classes = foundClasses.classes.map((imageClass) => {
-    // A crane is a bird and a machine. Such classes keep their synonyms, or get their number if
-    // there are none that differ.
-    if (!isShared(imageClass, getFirstSynonym))
+    // Two classes may have the same first synonym: a crane is a bird and a machine. Such classes
+    // are named by all their synonyms, or get their WordNet id if those are equal too.
+    if (!isNameAmbiguous(imageClass, getFirstSynonym))
       return { ...imageClass, name: getFirstSynonym(imageClass) }
-    if (!isShared(imageClass, getSynonyms)) return { ...imageClass, name: getSynonyms(imageClass) }
+    if (!isNameAmbiguous(imageClass, getSynonyms))
+      return { ...imageClass, name: getSynonyms(imageClass) }
     return { ...imageClass, name: `${getFirstSynonym(imageClass)} (${imageClass.folder})` }
   })
   return {
@@ -181,19 +186,19 @@ async function readTableLabels(
   findPositions: (cell: string) => readonly number[],
 ): Promise<TableLabels | null> {
   const lines = (await readSideFile(table)).split('\n')
-  const firstImageLine = lines.findIndex((line) =>
+  const firstImageLineIndex = lines.findIndex((line) =>
     splitCellsRoughly(line).some((cell) => findPositions(cell).length > 0),
   )
-  if (firstImageLine < 0) return null
+  if (firstImageLineIndex < 0) return null
   // The header is searched for by its column names first, because the images in the first rows may
   // be missing.
-  const labelHeaderLine = lines
-    .slice(0, firstImageLine)
+  const labelHeaderIndex = lines
+    .slice(0, firstImageLineIndex)
     .findIndex((line) => splitCellsRoughly(line).some(isLabelColumn))
   const headerIndex =
-    labelHeaderLine >= 0
-      ? labelHeaderLine
-      : lines.findLastIndex((line, i) => i < firstImageLine && line.trim() !== '')
+    labelHeaderIndex >= 0
+      ? labelHeaderIndex
+      : lines.findLastIndex((line, i) => i < firstImageLineIndex && line.trim() !== '')
   const { columns, rows } = await parseSmallTable(lines, headerIndex).catch((error: TextError) => {
     throw new LabError('dataset', `${table.file} ${error.message}`)
   })
@@ -202,7 +207,7 @@ async function readTableLabels(
   )
   const fileColumn = imageCountByColumn.indexOf(Math.max(...imageCountByColumn))
   const remainingColumns = [...columns.keys()].filter(
-    (column) => column !== fileColumn && !NON_LABEL_COLUMN.test(columns[column]),
+    (column) => column !== fileColumn && !NON_LABEL_COLUMN_PATTERN.test(columns[column]),
   )
   const isSplitColumn = (column: number) =>
     !isLabelColumn(columns[column]) && rows.every(({ cells }) => isSplitName(cells[column] ?? ''))
@@ -242,8 +247,9 @@ async function readTableLabels(
     const [file, name] = [cells[fileColumn] ?? '', readLabel(cells, line)]
     const matchingPositions = findPositions(file)
     if (matchingPositions.length === 0 || name === '') continue
-    // train.csv means train/1.png, and not test/1.png.
-    const stem = table.file.replace(/^.*\//, '').replace(/\..*$/, '').toLowerCase()
+    // If a name fits several images, the table's name decides: in train.csv, 1.png means
+    // train/1.png, and not test/1.png.
+    const tableStem = table.file.replace(/^.*\//, '').replace(/\..*$/, '').toLowerCase()
     const chosenPositions =
       matchingPositions.length === 1
         ? matchingPositions
@@ -251,7 +257,7 @@ async function readTableLabels(
             imagePaths[position]
               .toLowerCase()
               .replace(/[^/]*$/, '')
-              .includes(stem),
+              .includes(tableStem),
           )
     if (chosenPositions.length !== 1)
       throw new LabError(
@@ -284,7 +290,7 @@ async function readTableLabels(
 const isOutsideFolder = ({ file }: SideFile) => file.startsWith('../')
 
 const isLabelColumn = (column: string) =>
-  LABEL_COLUMN.test(column.toLowerCase().replace(/[\s_-]/g, ''))
+  LABEL_COLUMN_PATTERN.test(column.toLowerCase().replace(/[\s_-]/g, ''))
 
 async function readSideFile({ file, text }: SideFile): Promise<string> {
   return text().catch((error) => {
@@ -301,7 +307,7 @@ function createImageLookup(imagePaths: readonly string[]): (cell: string) => rea
   const normalizePath = (name: string) =>
     name
       .normalize()
-      .replace(IMAGE_EXTENSION, '')
+      .replace(IMAGE_EXTENSION_PATTERN, '')
       .replace(/(^|\/)0+(?=\d)/g, '$1')
   const listSuffixes = (path: string) =>
     path.split('/').map((_, i, parts) => parts.slice(i).join('/'))
@@ -324,7 +330,7 @@ function findClassesInFileNames(imagePaths: readonly string[]): FolderOfClasses 
   const prefixesByFolder = new Map<string, Map<number, string | undefined>>()
   for (const [position, imagePath] of imagePaths.entries()) {
     const [, folder, name] = /^(?:(.*)\/)?(.*)$/.exec(imagePath) ?? []
-    const [, prefix] = NUMBERED_NAME.exec(name.replace(IMAGE_EXTENSION, '')) ?? []
+    const [, prefix] = NUMBERED_NAME_PATTERN.exec(name.replace(IMAGE_EXTENSION_PATTERN, '')) ?? []
     prefixesByFolder.set(
       folder ?? '',
       (prefixesByFolder.get(folder ?? '') ?? new Map()).set(position, prefix),
@@ -336,7 +342,8 @@ function findClassesInFileNames(imagePaths: readonly string[]): FolderOfClasses 
     return (
       counts.size > 1 &&
       [...counts].every(
-        ([name, count]) => name && count > 1 && !CAMERA_PREFIX.test(name) && !isSplitName(name),
+        ([name, count]) =>
+          name && count > 1 && !CAMERA_PREFIX_PATTERN.test(name) && !isSplitName(name),
       )
     )
   })
@@ -418,7 +425,7 @@ async function describeContradictingTable(
   return null
 }
 
-const SEPARATOR = /[,;\t|]/
+const SEPARATOR_PATTERN = /[,;\t|]/
 
 export interface TableRow {
   cells: string[]
@@ -428,7 +435,7 @@ export interface TableRow {
 
 /** Splits a line of a table roughly, to recognize its header. */
 export const splitCellsRoughly = (line: string): string[] =>
-  line.split(SEPARATOR).map((cell) => cell.replaceAll('"', '').trim())
+  line.split(SEPARATOR_PATTERN).map((cell) => cell.replaceAll('"', '').trim())
 
 /**
  * Reads a table as any spreadsheet saves it: with commas, semicolons, tabs or bars. Above its
@@ -444,7 +451,7 @@ export async function parseSmallTable(
   // Loaded here, because most pages never read a table. This build works in browsers and in Node.
   const { parse } = await import('csv-parse/browser/esm/sync')
   const start = Math.max(headerIndex, 0)
-  const delimiter = SEPARATOR.exec(lines[start])?.[0]
+  const delimiter = SEPARATOR_PATTERN.exec(lines[start])?.[0]
   const options = {
     delimiter,
     info: true,

@@ -1,5 +1,5 @@
 /*
- * The work with own data that runs in a thread, because it would block the page. See
+ * The jobs on the user's own data that run in a thread, because they would block the page. See
  * app/lab/threads/jobs.ts. Progress callbacks are asynchronous messages, so a job waits for the
  * last one before it returns.
  */
@@ -20,10 +20,14 @@ export interface GenerationRequest extends SamplingOptions {
   trained: TrainedModel
   beginning: string
   maxCharacters: number
-  /** a canary whose exposure is measured after the generation */
+  /**
+   * A canary, which is a secret planted in the training text. Its exposure, a measure of how well
+   * the model has memorized it, is computed after the generation.
+   */
   secret?: Canary | null
 }
 
+/** Computes the embedding of an image. It is set by the job `openBackbone`. */
 let embed: Embed
 
 export const jobs = {
@@ -34,14 +38,16 @@ export const jobs = {
     options: ReadOptions,
     reportProgress: (fraction: number) => unknown,
   ) {
-    let lastReport: unknown
+    let pendingProgressCall: unknown
     const tables: Table[] = []
     for (const file of files) {
       const onProgress = (fraction: number) => {
-        lastReport = reportProgress((tables.length + fraction) / files.length)
+        pendingProgressCall = reportProgress((tables.length + fraction) / files.length)
       }
       tables.push(
-        await readTable(file, file.name, { ...options, onProgress }).finally(() => lastReport),
+        await readTable(file, file.name, { ...options, onProgress }).finally(
+          () => pendingProgressCall,
+        ),
       )
     }
     const cellArrays = tables.flatMap(({ columns }) =>
@@ -60,14 +66,17 @@ export const jobs = {
     datasetsUrl: string,
     reportProgress: (loadedBytes: number, totalBytes: number) => unknown,
   ) {
-    let lastReport: unknown
-    let percent = -1
+    let pendingProgressCall: unknown
+    let reportedPercent = -1
     const onBytes = (loadedBytes: number, totalBytes: number) => {
       const newPercent = Math.floor((100 * loadedBytes) / totalBytes)
-      if (newPercent !== percent) lastReport = reportProgress(loadedBytes, totalBytes)
-      percent = newPercent
+      if (newPercent !== reportedPercent)
+        pendingProgressCall = reportProgress(loadedBytes, totalBytes)
+      reportedPercent = newPercent
     }
-    embed = await openBackbone(await fetchBackbone(datasetsUrl, onBytes).finally(() => lastReport))
+    embed = await openBackbone(
+      await fetchBackbone(datasetsUrl, onBytes).finally(() => pendingProgressCall),
+    )
   },
 
   embed: (image: Uint8Array, shape: ImageShape) => embed(image, shape),

@@ -1,6 +1,7 @@
 /*
  * A plot that fills its card and reacts to the user. A cursor, moved by the pointer or the arrow
- * keys, shows the exact values at one position. Dragging, or the keys + and -, zoom the x axis.
+ * keys, shows the exact values at one position. Dragging, or the keys + and -, zoom the x axis. The
+ * plot's frame holds its size and axes, and converts between values and pixels.
  */
 
 import { useElementSize } from '@mantine/hooks'
@@ -43,7 +44,7 @@ export function InteractivePlot(props: Props) {
   const cursorPosition = cursorX === null ? undefined : findNearestPosition(positions, cursorX)
   const hideCursor = () => setCursor(null)
   const lastRow = rows.at(-1)
-  const announcedPosition = cursorPosition ?? lastRow
+  const screenReaderPosition = cursorPosition ?? lastRow
   const dragRangePx =
     frame && dragStartX !== null && cursorX !== null
       ? [dragStartX, cursorX].map(frame.xToPixel).sort((a, b) => a - b)
@@ -129,11 +130,11 @@ export function InteractivePlot(props: Props) {
             tabIndex={0}
             aria-label={chartTexts.readValues(title)}
             aria-valuemin={0}
-            aria-valuemax={Math.max(lastRow?.x ?? 0, announcedPosition?.x ?? 0)}
-            aria-valuenow={announcedPosition?.x ?? 0}
+            aria-valuemax={Math.max(lastRow?.x ?? 0, screenReaderPosition?.x ?? 0)}
+            aria-valuenow={screenReaderPosition?.x ?? 0}
             aria-valuetext={
-              announcedPosition &&
-              `${formatNumber(announcedPosition.x)} ${xUnit}: ${describeValues(announcedPosition, lines, earlierLines, format)}`
+              screenReaderPosition &&
+              `${formatNumber(screenReaderPosition.x)} ${xUnit}: ${describeValues(screenReaderPosition, lines, earlierLines, format)}`
             }
             onPointerDown={handlePointer}
             onPointerMove={handlePointer}
@@ -174,10 +175,11 @@ export function InteractivePlot(props: Props) {
  */
 function placeTooltip(tooltip: HTMLElement | null, cursorPx: number): void {
   if (!tooltip?.parentElement) return
-  const leftIfAfter = cursorPx + TOOLTIP_GAP_PX
-  const leftIfBefore = Math.max(0, cursorPx - TOOLTIP_GAP_PX - tooltip.offsetWidth)
-  const fitsAfter = leftIfAfter + tooltip.offsetWidth <= tooltip.parentElement.clientWidth
-  tooltip.style.left = `${fitsAfter ? leftIfAfter : leftIfBefore}px`
+  const leftPxIfRightOfCursor = cursorPx + TOOLTIP_GAP_PX
+  const leftPxIfLeftOfCursor = Math.max(0, cursorPx - TOOLTIP_GAP_PX - tooltip.offsetWidth)
+  const fitsRightOfCursor =
+    leftPxIfRightOfCursor + tooltip.offsetWidth <= tooltip.parentElement.clientWidth
+  tooltip.style.left = `${fitsRightOfCursor ? leftPxIfRightOfCursor : leftPxIfLeftOfCursor}px`
 }
 
 /** Draws a vertical line at the cursor, and a dot for each value there. */

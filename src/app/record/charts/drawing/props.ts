@@ -1,5 +1,6 @@
 /*
- * The types that describe what a line chart shows, on the screen and in exported files.
+ * The types that describe what a line chart shows, on the screen and in exported files. A row holds
+ * the values of all lines at one position on the x axis.
  */
 
 import type { StepOrRound } from '../../../../engine/index.ts'
@@ -27,9 +28,12 @@ export interface ChartLine {
   hasSeedBand?: boolean
   /** its rows may have a confidence interval, which is drawn as a band */
   hasInterval?: boolean
-  /** It is a layer of a stacked area chart. The rows also hold its lower and upper edge. */
+  /** The line is a layer of a stacked area chart. The rows also hold its lower and upper edge. */
   isLayer?: boolean
-  /** It may be far above the other lines. It then leaves the plot instead of flattening them. */
+  /**
+   * The line may be far above the others. It then runs out of the plot, so that the y axis does not
+   * stretch and flatten them.
+   */
   mayLeavePlot?: boolean
 }
 

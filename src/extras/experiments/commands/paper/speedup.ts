@@ -1,6 +1,7 @@
 /*
  * Tests linear speedup: N workers reach a target loss in an N-th of the steps of one worker. The
- * theorem hides constants, so a speedup counts as linear if it is at least half of N.
+ * theorem hides constants, so a speedup counts as linear if it is at least half of N. A row of a
+ * sweep is one combination of settings, which is run with several seeds.
  */
 
 import { findStepsToLoss } from '../../../../cluster/index.ts'
@@ -19,10 +20,11 @@ export interface MeasuredSpeedup {
   speedup: Estimate | null
   /** the geometric mean of the steps to the target loss */
   steps: number | null
+  /** the number of seeds for which both the single worker and the N workers have a usable run */
   seeds: number
   /**
-   * The seeds with which the workers did not reach the target. They count as reaching it in the
-   * last step, so `speedup` is then an upper bound.
+   * The number of seeds with which the workers did not reach the target. They count as reaching it
+   * in the last step, so `speedup` is then an upper bound.
    */
   misses: number
   verdict: Verdict
@@ -41,23 +43,23 @@ export function measureSpeedups(
 }
 
 function measureSpeedup(test: SpeedupTest, runs: readonly RunRecord[]): MeasuredSpeedup {
-  const oneWorkerArrivals = findArrivals(runs, test.oneWorker, test.targetLoss)
-  const pairs = findArrivals(runs, test.row, test.targetLoss).flatMap((manyWorkers) => {
-    const singleWorker = oneWorkerArrivals.find(({ seed }) => seed === manyWorkers.seed)
+  const oneWorkerResults = listStepsToTarget(runs, test.oneWorker, test.targetLoss)
+  const pairs = listStepsToTarget(runs, test.row, test.targetLoss).flatMap((manyWorkers) => {
+    const singleWorker = oneWorkerResults.find(({ seed }) => seed === manyWorkers.seed)
     // Without the single worker's steps, not even a bound is known.
     return singleWorker && !singleWorker.isMiss ? { one: singleWorker, many: manyWorkers } : []
   })
   const speedup = estimateGeometricMean(
     pairs.map(({ one: singleWorker, many: manyWorkers }) => singleWorker.steps / manyWorkers.steps),
   )
-  const steps = estimateGeometricMean(pairs.map(({ many: manyWorkers }) => manyWorkers.steps))
+  const meanSteps = estimateGeometricMean(pairs.map(({ many: manyWorkers }) => manyWorkers.steps))
   const misses = pairs.filter(({ many: manyWorkers }) => manyWorkers.isMiss).length
   const verdict = decideSpeedup(speedup, misses, MIN_EFFICIENCY * test.workers)
-  return { test, speedup, steps: steps?.mean ?? null, seeds: pairs.length, misses, verdict }
+  return { test, speedup, steps: meanSteps?.mean ?? null, seeds: pairs.length, misses, verdict }
 }
 
 /** Returns, for each seed of a row, the step at which its run reached the target loss. */
-function findArrivals(runs: readonly RunRecord[], row: RowSelector, targetLoss: number) {
+function listStepsToTarget(runs: readonly RunRecord[], row: RowSelector, targetLoss: number) {
   const results = runs.filter(
     ({ purpose, settings, status, diverged }) =>
       purpose === 'result' && matchesRow(settings, row) && (status === 'finished' || diverged),

@@ -22,17 +22,17 @@ import './record-bar.css'
  * check, or one that they are making.
  */
 export default function RecordBar({ shown }: { shown: OpenedRecord | RecordInProgress }) {
-  const bar = useRef<HTMLElement>(null)
-  const subject = shown.kind === 'opened' ? shown.record : shown
+  const barRef = useRef<HTMLElement>(null)
+  const shownRecord = shown.kind === 'opened' ? shown.record : shown
   // The bar takes the focus, since the menu or list that opens it may be far away.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run for each record
-  useEffect(() => bar.current?.focus(), [subject])
+  useEffect(() => barRef.current?.focus(), [shownRecord])
   const close = () => {
     closeRecord()
     document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
   }
   return (
-    <section ref={bar} className="card record-bar" aria-label={words.title} tabIndex={-1}>
+    <section ref={barRef} className="card record-bar" aria-label={words.title} tabIndex={-1}>
       <header>
         <h2>
           {words.title} {shown.kind === 'opened' && words.by(shown.record.by)}
@@ -48,6 +48,10 @@ export default function RecordBar({ shown }: { shown: OpenedRecord | RecordInPro
   )
 }
 
+/**
+ * Shows an opened record, and offers to check it by repeating its run. `check` is the stage of that
+ * check as a string, or its verdict as an object.
+ */
 function RecordCheck({ opened }: { opened: OpenedRecord }) {
   const actions = useActions()
   const isBusy = useLab(({ run }) => isActive(run))
@@ -87,6 +91,7 @@ function RecordCheck({ opened }: { opened: OpenedRecord }) {
   )
 }
 
+/** Asks for the user's name and saves a finished run as a record, if others can repeat that run. */
 function RecordForm({ run }: { run: RecordInProgress }) {
   const [name, setName] = useState('')
   const [isSaving, setIsSaving] = useState(false)
@@ -122,6 +127,7 @@ function RecordForm({ run }: { run: RecordInProgress }) {
   )
 }
 
+/** Shows a run's result, and whether it qualifies for the leaderboard or why not. */
 function RecordSummary({
   config,
   result,

@@ -34,17 +34,13 @@ const MAX_OTHER_IMAGES = 4
  */
 export async function readPackedFiles(
   files: readonly File[],
-  onProgress: (doneCount: number, total: number) => void,
+  onProgress: (doneCount: number, totalImageCount: number) => void,
 ) {
   const allFiles = files.map((content) => ({ path: getDroppedFilePath(content), content }))
   const isPacked = await Promise.all(allFiles.map(isPackedImageFile))
   const packedFiles = allFiles.filter((_, i) => isPacked[i])
-  if (
-    packedFiles.length === 0 ||
-    allFiles.filter(({ path }) => /\.(jpe?g|png|webp|gif|avif|bmp)$/i.test(path)).length >
-      MAX_OTHER_IMAGES
-  )
-    return null
+  const plainImages = allFiles.filter(({ path }) => /\.(jpe?g|png|webp|gif|avif|bmp)$/i.test(path))
+  if (packedFiles.length === 0 || plainImages.length > MAX_OTHER_IMAGES) return null
   const {
     parts,
     names: classNames,
@@ -54,16 +50,17 @@ export async function readPackedFiles(
     limits: PAGE_LIMITS,
     areFilesOwners: true,
   })
-  const total = parts.reduce((count, { labels }) => count + labels.length, 0)
+  const totalImageCount = parts.reduce((count, { labels }) => count + labels.length, 0)
   const leftOut = allFiles.flatMap(({ path }, i): LeftOutFile[] =>
     isPacked[i] ? [] : [{ file: path, reason: 'no image' }],
   )
+  // A position is an index into `pictures`.
   const positionsByClass = new Map<string | null, number[]>(classNames.map((name) => [name, []]))
   const pictures: DroppedImages['pictures'] = []
-  const sizes: { width: number; height: number }[] = []
-  const storePixels = (pixels: Pixels, { width, height }: (typeof sizes)[0] = pixels) => {
-    sizes.push({ width, height })
-    return capturePixels(pixels, total <= MAX_HIGH_RESOLUTION_IMAGES)
+  const originalSizes: { width: number; height: number }[] = []
+  const storePixels = (pixels: Pixels, { width, height }: (typeof originalSizes)[0] = pixels) => {
+    originalSizes.push({ width, height })
+    return capturePixels(pixels, totalImageCount <= MAX_HIGH_RESOLUTION_IMAGES)
   }
   const decodeAndStore = (file: Uint8Array, smallPngPixels = decodeSmallPng(file)) =>
     smallPngPixels
@@ -75,6 +72,7 @@ export async function readPackedFiles(
     for (const [row, label] of labels.entries()) {
       const path = `${file} row ${row}`
       const image = label === null ? null : await readImage(row, pixelRange)
+      // An image is either raw pixels, which have `data`, or the bytes of an image file.
       const bytes = image && ('data' in image ? storePixels(image) : await decodeAndStore(image))
       if (bytes && positionsByClass.has(label)) {
         positionsByClass.get(label)?.push(pictures.length)
@@ -84,7 +82,7 @@ export async function readPackedFiles(
       if (bytes && owners) ownerByImage.set(bytes, owners[row])
       // Every 200 images, the page gets time to show the progress.
       if (row % 200 > 0) continue
-      onProgress(pictures.length, total)
+      onProgress(pictures.length, totalImageCount)
       await yieldToMessages()
     }
   const folders: FolderOfClasses = {
@@ -108,6 +106,6 @@ export async function readPackedFiles(
     sideFiles: [],
     truncatedFiles: [],
     folders,
-    notes: describeCropping(sizes),
+    notes: describeCropping(originalSizes),
   }
 }

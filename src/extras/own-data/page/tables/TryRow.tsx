@@ -25,7 +25,7 @@ import { ShareBars } from './Findings.tsx'
 import { useTableResults } from './learning.ts'
 import { tableTexts } from './texts.ts'
 
-const words = tableTexts.tryRow
+const tryRowTexts = tableTexts.tryRow
 
 /** The fields of further columns are shown only after a click. */
 const INITIALLY_SHOWN_COLUMNS = 8
@@ -36,25 +36,26 @@ export function TryRow({ trained: trainedModel }: { trained: TableModel }) {
   const { layout } = trainedModel
   const findings = useTableResults((state) => state.findings)
   const [cells, setCells] = useState<ReadonlyMap<string, string>>(new Map())
-  const [showsAll, setShowsAll] = useState(false)
+  const [showsAllColumns, setShowsAllColumns] = useState(false)
   const { row, problems } = useMemo(() => parseFormRow(layout, cells), [layout, cells])
   const prediction = usePrediction(trainedModel, row)
-  // If not all columns are shown, the most important ones come first.
+  // If not all columns are shown, the most important ones come first. `findings`, the analysis of
+  // the trained model, lists them in that order.
   const findColumn = createNameLookup(layout.columns)
   const hasManyColumns = layout.columns.length > INITIALLY_SHOWN_COLUMNS
   const columns =
     hasManyColumns && findings && findings !== 'under way'
-      ? findings.columns.flatMap(({ name: fileName }) => findColumn(fileName) ?? [])
+      ? findings.columns.flatMap(({ name }) => findColumn(name) ?? [])
       : layout.columns
   const fileName = buildRunFileName(layout.label.name, Date.now())
   return (
-    <Card title={words.title} help={words.help} gap={10}>
-      <section className="table-answer" aria-label={words.answer(layout.label.name)}>
-        <h3>{words.answer(layout.label.name)}</h3>
+    <Card title={tryRowTexts.title} help={tryRowTexts.help} gap={10}>
+      <section className="table-answer" aria-label={tryRowTexts.answer(layout.label.name)}>
+        <h3>{tryRowTexts.answer(layout.label.name)}</h3>
         <Prediction prediction={problems.size > 0 ? null : prediction} trained={trainedModel} />
       </section>
       <div className="table-fields">
-        {columns.slice(0, showsAll ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
+        {columns.slice(0, showsAllColumns ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
           <Field
             key={column.name}
             column={column}
@@ -64,14 +65,14 @@ export function TryRow({ trained: trainedModel }: { trained: TableModel }) {
           />
         ))}
       </div>
-      {hasManyColumns && !showsAll && (
-        <button type="button" className="plain more" onClick={() => setShowsAll(true)}>
+      {hasManyColumns && !showsAllColumns && (
+        <button type="button" className="plain more" onClick={() => setShowsAllColumns(true)}>
           {tableTexts.columns.showAll(columns.length)}
         </button>
       )}
       <Group component="section" gap={8} aria-label={teachTexts.exportHeading}>
         <h3>{teachTexts.exportHeading}</h3>
-        <Tooltip label={words.pageHint}>
+        <Tooltip label={tryRowTexts.pageHint}>
           <Button
             variant="light"
             leftSection={<DownloadIcon />}
@@ -116,11 +117,13 @@ function Prediction({
   prediction: RowPrediction | null
   trained: TableModel
 }) {
-  const shares =
+  const classProbabilities =
     prediction && 'probabilities' in prediction
       ? classNames.map((name, label) => ({ name, share: prediction.probabilities[label] }))
       : []
-  const topClasses = shares.toSorted((a, b) => b.share - a.share).slice(0, MAX_CLASSES_SHOWN)
+  const topClasses = classProbabilities
+    .toSorted((a, b) => b.share - a.share)
+    .slice(0, MAX_CLASSES_SHOWN)
   return (
     <>
       <p role="status" dir="auto">
@@ -128,7 +131,7 @@ function Prediction({
           ? formatPrediction(prediction.number, layout)
           : (topClasses[0]?.name ?? '–')}
       </p>
-      <ShareBars shares={shares.filter((entry) => topClasses.includes(entry))} />
+      <ShareBars shares={classProbabilities.filter((entry) => topClasses.includes(entry))} />
     </>
   )
 }
@@ -151,7 +154,7 @@ function Field({ column, onChange, ...inputProps }: FieldProps) {
     return (
       <NativeSelect
         {...commonProps}
-        data={[{ value: '', label: words.unknown }, ...column.categories]}
+        data={[{ value: '', label: tryRowTexts.unknown }, ...column.categories]}
       />
     )
   // The decimal keypad of an iPhone has no minus sign, so it is used only if negative values are
@@ -164,7 +167,7 @@ function Field({ column, onChange, ...inputProps }: FieldProps) {
       {...commonProps}
       type="text"
       inputMode={inputMode}
-      placeholder={words.meanPlaceholder(column.mean)}
+      placeholder={tryRowTexts.meanPlaceholder(column.mean)}
     />
   )
 }

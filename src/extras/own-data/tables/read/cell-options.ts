@@ -18,13 +18,14 @@ import { ColumnBuilder, inferConventions } from './columns.ts'
 export interface CellOptions {
   /** more spellings of "missing", such as -999 */
   missing?: readonly string[]
-  /** words that are values, such as the region NA */
+  /** words that look like "missing" but are real values, such as the region NA */
   notMissing?: readonly string[]
   /**
    * columns whose words stay categories, however many different ones there are: the label and the
    * owners
    */
   keep?: readonly string[]
+  /** the column types that the user has declared */
   types?: readonly { name: string; type: ColumnType }[]
   /** the names by which notes refer to these options */
   optionNames?: OptionNames
@@ -75,7 +76,7 @@ export function createColumnBuilder(name: string, options: CellOptions): ColumnB
  */
 export function finishColumns(
   builders: readonly ColumnBuilder[],
-  rows: number,
+  rowCount: number,
   separator: string | null,
   { missing = [], notMissing = [], optionNames = flagOptionNames }: CellOptions,
 ): { columns: Column[]; notes: string[] } {
@@ -84,7 +85,7 @@ export function finishColumns(
   const conventions = inferConventions(builders)
   const columns = builders.map((builder) => {
     const takenAsMissing = new Set<string>()
-    const column = builder.finish(rows, {
+    const column = builder.finish(rowCount, {
       conventions,
       separator,
       missing,

@@ -15,6 +15,8 @@ const SEPARATORS = ['\t', ';', '|', ',']
 const SAMPLE_LENGTH = 65_536
 /** The rows of a larger file are counted first, so that one with too many is refused quickly. */
 const MIN_BYTES_TO_PRECOUNT = 20_000_000
+/** The count of lines stops at this multiple of the largest allowed number of rows. */
+const PRECOUNT_LIMIT_FACTOR = 1.1
 const CHUNK_BYTES = 2 ** 18
 /** In characters. A longer row has a quote that is never closed, or the file is not a table. */
 const MAX_ROW_LENGTH = 2 ** 21
@@ -46,7 +48,8 @@ export async function readCsv(
     if (!(error instanceof EncodingError)) throw error
   }
   // A table has too few words to detect its encoding reliably, so the code page of the user's
-  // language is preferred.
+  // language is preferred. The legacy rules, which reproduce runs of older versions, ignore the
+  // language.
   const language = options.isLegacy
     ? undefined
     : (globalThis.navigator?.language ?? Intl.DateTimeFormat().resolvedOptions().locale)
@@ -80,7 +83,7 @@ async function* streamText(
   }
 }
 
-const [QUOTE, LINE_END, SEMICOLON, BAR, ZERO] = [...'"\n;|0'].map((character) =>
+const [QUOTE, LINE_END, SEMICOLON, VERTICAL_BAR, ZERO] = [...'"\n;|0'].map((character) =>
   character.charCodeAt(0),
 )
 
@@ -90,18 +93,19 @@ const [QUOTE, LINE_END, SEMICOLON, BAR, ZERO] = [...'"\n;|0'].map((character) =>
  */
 async function countLines(chunks: AsyncIterable<string>): Promise<number> {
   let lineCount = 0
-  let [isQuoted, isFilled] = [false, false]
+  let [isQuoted, hasContent] = [false, false]
   for await (const chunk of chunks) {
     for (let i = 0; i < chunk.length; i++) {
       const code = chunk.charCodeAt(i)
-      if (code >= ZERO) isFilled ||= code !== SEMICOLON && code !== BAR
+      // Digits and letters have codes from that of "0" on, and so do two of the separators.
+      if (code >= ZERO) hasContent ||= code !== SEMICOLON && code !== VERTICAL_BAR
       else if (code === QUOTE) isQuoted = !isQuoted
-      else if (code === LINE_END && isFilled && !isQuoted) {
+      else if (code === LINE_END && hasContent && !isQuoted) {
         lineCount++
-        isFilled = false
+        hasContent = false
       }
     }
-    if (lineCount > 1.1 * MAX_TABLE_ROWS) break
+    if (lineCount > PRECOUNT_LIMIT_FACTOR * MAX_TABLE_ROWS) break
   }
   return lineCount
 }
@@ -113,13 +117,13 @@ async function parseTable(
 ): Promise<Table> {
   // This build works in browsers and in Node.
   const { parse } = await import('csv-parse/browser/esm/sync')
-  let session: { separator: string; builder: TableBuilder } | undefined
+  let parserState: { separator: string; builder: TableBuilder } | undefined
   let buffer = ''
   let rowNumber = 0
   // Parses the buffer up to `end`. The first call also converts an ARFF header and detects the
   // separator, which Excel's first line "sep=;" may declare.
   const parseBuffer = (end: number): TableBuilder => {
-    if (!session) {
+    if (!parserState) {
       const csv = convertArffToCsv(buffer)
       if (csv !== null) {
         const removedLength = buffer.length - csv.length
@@ -129,17 +133,21 @@ async function parseTable(
       const [separatorLine = '', declaredSeparator] = /^"?sep=(.)"?[,;\t]*\n/i.exec(buffer) ?? []
       const sampleEnd = Math.min(end, buffer.indexOf('\n', SAMPLE_LENGTH) + 1 || end)
       const separator = declaredSeparator ?? detectSeparator(parse, buffer.slice(0, sampleEnd))
-      session = { separator, builder: createBuilder(separator) }
+      parserState = { separator, builder: createBuilder(separator) }
       buffer = buffer.slice(separatorLine.length)
       return parseBuffer(end - separatorLine.length)
     }
-    const { records, unclosedRow } = splitRecords(parse, buffer.slice(0, end), session.separator)
+    const { records, unclosedRow } = splitRecords(
+      parse,
+      buffer.slice(0, end),
+      parserState.separator,
+    )
     for (const cells of records) {
       const row: FileRow = { cells, number: ++rowNumber }
-      if (cells.some((cell) => cell !== '')) session.builder.add(row)
+      if (cells.some((cell) => cell !== '')) parserState.builder.add(row)
     }
     buffer = unclosedRow + buffer.slice(end)
-    return session.builder
+    return parserState.builder
   }
   const createUnfinishedRowError = () =>
     new TextError(
@@ -247,7 +255,7 @@ function detectSeparator(parse: Parse, fileStart: string): string {
     splitRecords(parse, fileStart, separator).records.filter((cells) =>
       cells.some((cell) => cell !== ''),
     )
-  const isValue = (cell: string) => parseCell(cell).format > CellFormat.word
+  const isNumberOrDate = (cell: string) => parseCell(cell).format > CellFormat.word
   const scores = SEPARATORS.map((separator) => {
     const rows = fileStart.includes(separator) ? splitRows(separator) : []
     const rowCountByLength = new Map<number, number>()
@@ -257,7 +265,9 @@ function detectSeparator(parse: Parse, fileStart: string): string {
     // A separator must split more than a third of the rows.
     if (3 * splitRowCount <= rows.length) return 0
     const cells = rows.flat()
-    const cleanCellCount = cells.filter((cell) => !/[\t;|,]/.test(cell) || isValue(cell)).length
+    const cleanCellCount = cells.filter(
+      (cell) => !/[\t;|,]/.test(cell) || isNumberOrDate(cell),
+    ).length
     const consistency = (splitRowCount + Math.max(...rowCountByLength.values())) / rows.length
     const cleanShare = (1 + cleanCellCount) / (1 + cells.length)
     return consistency * cleanShare
@@ -269,6 +279,6 @@ function detectSeparator(parse: Parse, fileStart: string): string {
   const isSpaceAligned =
     rows.length > 1 &&
     rows.every(({ length }) => length > 1 && length === rows[0].length) &&
-    rows[1].some(isValue)
+    rows[1].some(isNumberOrDate)
   return isSpaceAligned ? ' ' : ','
 }

@@ -1,4 +1,9 @@
-/* Benchmarks with hundreds of clients or more, of which a few take part in each round. */
+/*
+ * Benchmarks with hundreds of clients or more, of which a few take part in each round. Each repeats
+ * a published setup, which the comment above it cites. `accuracy` is the published result ("-" if
+ * there is none to compare with), and `differences` says how the lab's runs differ from the
+ * published ones.
+ */
 
 import type { Claim, Sweep } from '../claim.ts'
 

@@ -1,6 +1,8 @@
 /*
- * Tables 1, 2 and 4 of the GMC paper: every method on IID and on skewed shards. The published
- * accuracies and relative communication costs (RCC) are those of ResNet20 on CIFAR-10.
+ * Tables 1, 2 and 4 of the paper on global momentum compression (GMC): every method on IID and on
+ * skewed shards. The published accuracies and relative communication costs (RCC) are those of
+ * ResNet20 on CIFAR-10. The sweeps come in three scales, which are named by their cost: `minutes`,
+ * `night` and the paper's `full` one.
  */
 
 import type { Claim, Comparison, RowSelector, Sweep } from '../claim.ts'
@@ -12,7 +14,7 @@ export interface GmcMethod {
   title: string
   /** its settings in a row of the sweep */
   row: RowSelector
-  /** in per cent; Table 4 names no RCC */
+  /** The results in per cent, and the table (`place`) that has them. Table 4 names no RCC. */
   published: Record<Partition, { accuracy: number; rcc?: number; place: string }>
 }
 
@@ -63,6 +65,10 @@ export const gmcMethods = {
 const { gmc, dgc, maskedDgc, cser, defA, gmcPlus, blockDefA } = gmcMethods
 const partitionTitles = { iid: 'IID data', dirichlet: 'skewed data' }
 
+/**
+ * Expects the accuracy of `method` (`plus`) minus that of `rival` (`minus`) to be at least 0
+ * points.
+ */
 function expectAhead(partition: Partition, method: GmcMethod, rival: GmcMethod): Comparison {
   const { accuracy, place } = method.published[partition]
   return {
