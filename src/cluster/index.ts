@@ -33,7 +33,7 @@ export {
   type RunStatus,
   readRoomPlan,
   type ShownLesson,
-  shownLesson,
+  shownLessonSchema,
 } from './coordinator/plan.ts'
 export type { HostRequest } from './coordinator/room-extras.ts'
 export {

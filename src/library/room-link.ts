@@ -31,17 +31,17 @@ export const EXPECTED_ROOM_LINK = 'expected a link from “Copy link” in the d
 
 /**
  * Parses a link to a room.
- * @param settings the settings of the lab that the link leads to
+ * @param labSettings the settings of the lab that the link leads to
  * @param field the name of the link in errors
  * @throws ConfigError if it leads to no room
  */
-export function parseRoomLink(link: URL, settings: LabSettings, field: string): RoomAddress {
+export function parseRoomLink(link: URL, labSettings: LabSettings, field: string): RoomAddress {
   const {
     server,
     own: hasOwnSignaling,
     iceServers,
     problems: connectionProblems,
-  } = resolveConnection(link, settings)
+  } = resolveConnection(link, labSettings)
   const problems: ConfigIssue[] = [...connectionProblems]
   const { room, secret } = readRoomFromFragment(new URLSearchParams(link.hash.slice(1)), problems)
   if (problems.length > 0)
@@ -61,7 +61,7 @@ export function parseRoomLink(link: URL, settings: LabSettings, field: string): 
     ])
   return {
     room,
-    secret: secret || (hasOwnSignaling && settings.secret) || '',
+    secret: secret || (hasOwnSignaling && labSettings.secret) || '',
     server: { ...server, key: 'peerjs' },
     iceServers,
     datasetsUrl: new URL('datasets/', link).href,
@@ -74,8 +74,8 @@ export function parseRoomLink(link: URL, settings: LabSettings, field: string): 
  * @throws ConfigError
  */
 export function parseLabUrl(lab: string | URL): URL {
-  const address = URL.canParse(lab) ? new URL(lab) : null
-  if (address?.protocol === 'http:' || address?.protocol === 'https:') return address
+  const url = URL.canParse(lab) ? new URL(lab) : null
+  if (url?.protocol === 'http:' || url?.protocol === 'https:') return url
   throw createArgumentError(
     'lab',
     lab,

@@ -1,6 +1,7 @@
 /*
- * The images of the start page's toy race: samples of each worker's shard, the test images, and the
- * speech bubble in which one worker recognizes a class that it has never seen.
+ * The images of the start page's demo, the *race* between workers that train alone and together:
+ * samples of each worker's shard, the test images, and the speech bubble in which one worker
+ * recognizes a class that it has never seen. `alpha` is the Dirichlet parameter of the label skew.
  */
 
 import { useEffect, useState } from 'react'

@@ -120,8 +120,9 @@ const createInitialState = (): LabState => ({
 const store = createStore<LabState>()(isolateListeners(createInitialState))
 
 /**
- * The store as components see it. A hidden page is not rendered for each step of a run, because that
- * would take the CPU from training. It catches up when it is seen, or when the run's phase changes.
+ * The store as components see it. A hidden page is not rendered for each step of a run, because
+ * that would take the CPU from training. It catches up when it becomes visible, or when the run's
+ * phase changes.
  */
 const storeForRendering = {
   ...store,
@@ -141,6 +142,10 @@ const storeForRendering = {
 
 const useSelection = <T>(select: (state: LabState) => T): T => useStore(storeForRendering, select)
 
+/**
+ * The hook that selects from the page's state. It also has the store's `getState`, `setState` and
+ * `subscribe`.
+ */
 export const useLab = Object.assign(useSelection, store)
 
 /** Remembers which run was on screen when the form's values (`draft`) were last edited. */

@@ -17,13 +17,13 @@ import { useLab } from '../lab/store.ts'
 export const LESSONS_BUTTON_CLASS = 'lessons-button'
 
 /** The site's other pages link to this menu with the fragment `#lessons`. */
-const opensOnLoad = globalThis.location?.hash === '#lessons'
-if (opensOnLoad) history.replaceState(history.state, '', location.pathname + location.search)
+const shouldOpenOnLoad = globalThis.location?.hash === '#lessons'
+if (shouldOpenOnLoad) history.replaceState(history.state, '', location.pathname + location.search)
 
 /** The menu of lessons in the header. */
 export function LessonMenu() {
   return (
-    <Menu position="bottom-end" width={340} returnFocus={false} defaultOpened={opensOnLoad}>
+    <Menu position="bottom-end" width={340} returnFocus={false} defaultOpened={shouldOpenOnLoad}>
       <Menu.Target>
         <button type="button" className={LESSONS_BUTTON_CLASS}>
           {lessonTexts.lessons.menu}
@@ -58,8 +58,8 @@ export function LessonChoice({
 
 function LessonItems({ onOpen }: { onOpen(lesson: Lesson): void }) {
   const openLessonId = useLab(({ lesson }) => lesson?.lesson.id)
-  const hasCifar = useLab(isCifarAvailable)
-  const lessons = listLessons().map((lesson) => selectEdition(lesson, hasCifar))
+  const hasCifarData = useLab(isCifarAvailable)
+  const lessons = listLessons().map((lesson) => selectEdition(lesson, hasCifarData))
   return lessons.map((lesson, i) => (
     <Menu.Item
       key={lesson.id}

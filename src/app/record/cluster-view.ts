@@ -95,7 +95,10 @@ export const summarizeNames = (names: readonly string[]): string =>
     ? `${names.length} workers`
     : listFormat.format(names.map(isolateBidi))
 
-/** Lists the tabs that would become workers if a run started now, in the order of their ranks. */
+/**
+ * Lists the tabs that would become workers if a run started now. They are sorted by `place`, their
+ * position in the host's order, which decides their ranks.
+ */
 export const listFreeTabs = (room: ShownRoom): ShownTab[] =>
   room.tabs
     .filter(({ busy, sitsOut, isOccupied }) => !busy && !sitsOut && !isOccupied)
@@ -170,18 +173,21 @@ export function listEdges(
   gossipRound: GossipRound | null = null,
 ): { edges: [number, number][]; problem: string | null } {
   if (graph === null) return { edges: [], problem: null }
-  const ranks = workers
+  const remainingRanks = workers
     .filter((worker) => !worker.lost)
     .flatMap(({ rank }) => (rank === null ? [] : [rank]))
   try {
     const neighborLists = gossipRound
-      ? buildGraph(graph, ranks.length, gossipRound)
-      : buildUnionGraph(graph, ranks.length)
+      ? buildGraph(graph, remainingRanks.length, gossipRound)
+      : buildUnionGraph(graph, remainingRanks.length)
     const pairs = neighborLists.flatMap((neighbors, i) =>
       neighbors.map((j): [number, number] => [Math.min(i, j), Math.max(i, j)]),
     )
     const uniqueEdges = new Map(
-      pairs.map(([i, j]) => [`${i} ${j}`, [ranks[i], ranks[j]] as [number, number]]),
+      pairs.map(([i, j]) => [
+        `${i} ${j}`,
+        [remainingRanks[i], remainingRanks[j]] as [number, number],
+      ]),
     )
     return { edges: [...uniqueEdges.values()], problem: null }
   } catch (error) {
@@ -228,10 +234,14 @@ export function findAwaitedNeighbor(
   workers: Participant[],
   nowMs: number = performance.now(),
 ): Participant | null {
-  const worker = metrics.workers.get(rank)
-  if (run.phase !== 'running' || !worker || nowMs - worker.lastStepAtMs < WAITING_AFTER_MS)
+  const workerMetrics = metrics.workers.get(rank)
+  if (
+    run.phase !== 'running' ||
+    !workerMetrics ||
+    nowMs - workerMetrics.lastStepAtMs < WAITING_AFTER_MS
+  )
     return null
-  const { step } = worker
+  const { step } = workerMetrics
   const stepsInRound = stepsPerRound(run.config)
   // Workers wait for each other only at the end of a round.
   if (step === 0 || step % stepsInRound !== 0) return null

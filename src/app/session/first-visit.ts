@@ -22,7 +22,7 @@ import { isPaperUrl, showLinkedPaper } from './paper-address.ts'
 
 /** Set once this browser has trained. */
 const HAS_TRAINED_KEY = 'tabswarm-has-trained'
-/** In the storage of this tab: the run that it has shown last. */
+/** The key, in this tab's own storage, of the id of the run that it has shown last. */
 const LAST_SHOWN_RUN_KEY = 'tabswarm-shown-run'
 /**
  * The limit on the steps, summed over the workers, of a recording that opens unasked. More would
@@ -32,9 +32,9 @@ const MAX_AUTO_REPLAY_STEPS = 20_000
 let isLaterVisit = false
 
 /**
- * Whether a run that a script starts uses simulated workers, if the script does not say. It follows
- * the form, with one exception. On a later visit, the untouched form simulates by default, but
- * scripts rely on getting this tab as their only worker.
+ * Whether a run that a script starts uses simulated workers, if the script does not say. The answer
+ * is the form's choice, with one exception: on a later visit, the untouched form (`draft`)
+ * simulates by default, but scripts rely on getting this tab as their only worker.
  */
 export const shouldScriptSimulate = ({
   simulated,
@@ -50,9 +50,9 @@ export const shouldScriptSimulate = ({
  * If the browser is slow to list its stored runs, the page opens without them. It shows the last
  * run once they are listed, unless the user has started something by then.
  */
-export async function showInitialScreen(address: URL): Promise<void> {
-  if (isStartPageUrl(address)) showScreen('front')
-  showLinkedPaper(address)
+export async function showInitialScreen(pageUrl: URL): Promise<void> {
+  if (isStartPageUrl(pageUrl)) showScreen('front')
+  showLinkedPaper(pageUrl)
   useLab.subscribe(({ screen, room }) => {
     if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
   })
@@ -69,9 +69,9 @@ export async function showInitialScreen(address: URL): Promise<void> {
     if (run) tabStorage.setItem(LAST_SHOWN_RUN_KEY, run.id)
     else tabStorage.removeItem(LAST_SHOWN_RUN_KEY)
   })
-  const fragment = new URLSearchParams(address.hash.slice(1))
+  const fragment = new URLSearchParams(pageUrl.hash.slice(1))
   const isPlainUrl =
-    !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && address.search === ''
+    !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && pageUrl.search === ''
   const restoreFromRuns = (storedRuns: readonly ArchivedRun[]) => {
     const lastShownRun = storedRuns.find(({ id }) => id === lastShownId)
     // A run with user data is not reopened, because its room opens a screen of its own for that.
@@ -97,7 +97,7 @@ export async function showInitialScreen(address: URL): Promise<void> {
   isLaterVisit = hasTrained || storedRuns.length > 0
   if (isLaterVisit) return
   // A browser that stores nothing would show the start page at each visit.
-  if (canStoreData() && !isPaperUrl(address)) showScreen('front')
+  if (canStoreData() && !isPaperUrl(pageUrl)) showScreen('front')
   showExampleOnDashboard()
 }
 
@@ -119,7 +119,10 @@ function showExampleOnDashboard(): void {
   })
 }
 
-/** Calls this with the stored runs if the page has begun before the browser listed them. */
+/**
+ * Calls `onRuns` once the browser has listed the stored runs, but only if that has not happened
+ * yet.
+ */
 function onRunsListedLate(onRuns: (runs: readonly ArchivedRun[]) => void): void {
   if (useStoredRuns.getState().runs) return
   const unsubscribe = useStoredRuns.subscribe(({ runs }) => {
@@ -135,7 +138,8 @@ function onRunsListedLate(onRuns: (runs: readonly ArchivedRun[]) => void): void 
  */
 function startFromLastRun(storedRun: ArchivedRun, isRunAlreadyShown: boolean): void {
   // User data does not outlive its page, so such a run cannot be repeated.
-  if (!getDataTraits(storedRun.config).isLoadable) return
+  const canReloadData = getDataTraits(storedRun.config).isLoadable
+  if (!canReloadData) return
   // The start page's demo (the race) does not count as the user's own settings.
   if (!isRaceConfig(storedRun.config)) setInitialSettings(storedRun.config)
   if (!isRunAlreadyShown) reopenRecording(storedRun, { onlyIfAlone: true })
@@ -166,7 +170,7 @@ function reopenRecording(storedRun: ArchivedRun, { onlyIfAlone }: { onlyIfAlone:
   )
 }
 
-/** Calls this as soon as the page is in a room. */
+/** Calls `callback` as soon as the page has finished connecting to its room. */
 function whenInRoom(callback: () => void): void {
   const check = ({ room }: LabState) => {
     if (room.phase === 'connecting') return

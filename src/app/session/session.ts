@@ -38,7 +38,7 @@ import { addInsight } from '../lab/predictions/insight-store.ts'
 import { monitorConnections } from '../lab/room/connections.ts'
 import { announcePresence, publishActivity, resolveRoom } from '../lab/room/home.ts'
 import { forbidFaultsInLockedRoom } from '../lab/room/lock.ts'
-import { NAME_KEY } from '../lab/room/room-actions.ts'
+import { TAB_NAME_STORAGE_KEY } from '../lab/room/room-actions.ts'
 import { hasWebRtc, syncLinksToStore, syncRoomToStore } from '../lab/room/room-on-screen.ts'
 import { watchDatasets } from '../lab/run/data-sets.ts'
 import { syncRunToStore } from '../lab/run/run-on-screen.ts'
@@ -198,7 +198,7 @@ async function resolveRoomOptions(address: URL) {
   const options = {
     room: name,
     secret: secret || serverSecret,
-    name: tabStorage.getItem(NAME_KEY) ?? '',
+    name: tabStorage.getItem(TAB_NAME_STORAGE_KEY) ?? '',
     signaling: hasWebRtc
       ? createPeerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
       : offlineSignaling,

@@ -14,6 +14,11 @@ ${commands.flatMap(buildCompleteLines).join('\n')}
 `
 }
 
+/**
+ * Returns a command's `complete` lines. Their flags: -n is a condition, -a the candidates, -d a
+ * description, -l a long option, -F completes files, -r requires a value, and -x requires one that
+ * is no file.
+ */
 function buildCompleteLines(command: CommandWords): string[] {
   const { commands, options, argument } = command
   const linePrefix = `complete -c lab -n ${quote(buildCondition(command))}`

@@ -25,8 +25,8 @@ import {
 
 const COLUMNS = ['img', 'label']
 const IMAGE_SIZE = 32
-const PIXELS = IMAGE_SIZE * IMAGE_SIZE
-const RECORD_BYTES = 1 + 3 * PIXELS
+const PIXELS_PER_IMAGE = IMAGE_SIZE * IMAGE_SIZE
+const RECORD_BYTES = 1 + 3 * PIXELS_PER_IMAGE
 const MAX_ROWS = 200_000
 /**
  * After this many rows, the conversion yields to the event loop, so that a server can answer
@@ -35,8 +35,9 @@ const MAX_ROWS = 200_000
 const ROWS_BETWEEN_YIELDS = 100
 
 /**
- * Whether a file belongs to another data set, since Hugging Face names the files of all alike. A
- * damaged file counts as CIFAR-10, so that reading it reports what is wrong.
+ * Whether a file lacks CIFAR-10's columns, and so belongs to another data set. Its name does not
+ * tell, because Hugging Face gives the files of all data sets the same names. A damaged file counts
+ * as CIFAR-10, so that reading it reports what is wrong.
  */
 export async function hasOtherColumns(file: string): Promise<boolean> {
   const metadata = await parquetMetadataAsync(await asyncBufferFromFile(file)).catch(() => null)
@@ -68,12 +69,12 @@ export async function readCifarParquet(
 }
 
 async function readRecords(
-  name: string,
+  filePath: string,
   onProgress: (fraction: number) => void,
 ): Promise<NamedBytes> {
   let row = 0
   try {
-    const file = await asyncBufferFromFile(name)
+    const file = await asyncBufferFromFile(filePath)
     const metadata = await parquetMetadataAsync(file)
     const rowCount = Number(metadata.num_rows)
     if (rowCount > MAX_ROWS) throw new Error(`got ${rowCount} rows; allowed: ${MAX_ROWS}`)
@@ -95,11 +96,11 @@ async function readRecords(
         await nextTurn()
       }
     }
-    return { name, bytes }
+    return { name: filePath, bytes }
   } catch (cause) {
     throw new LabError(
       'dataset',
-      `${name}: cannot be read from row ${row} on (${getErrorMessage(cause)}). Get it again.`,
+      `${filePath}: cannot be read from row ${row} on (${getErrorMessage(cause)}). Get it again.`,
       { cause },
     )
   }
@@ -114,8 +115,8 @@ function writeRecord(png: Uint8Array, label: unknown, record: Uint8Array): void 
     )
   record[0] = Number(label)
   for (let channel = 0; channel < 3; channel++)
-    for (let pixel = 0; pixel < PIXELS; pixel++)
-      record[1 + channel * PIXELS + pixel] = data[3 * pixel + channel]
+    for (let pixel = 0; pixel < PIXELS_PER_IMAGE; pixel++)
+      record[1 + channel * PIXELS_PER_IMAGE + pixel] = data[3 * pixel + channel]
 }
 
 function divideRecords({ name, bytes }: NamedBytes, fileCount: number): NamedBytes[] {

@@ -59,14 +59,14 @@ async function searchFolder(
   dataset: PublishedDataset,
   folder: string,
   isPartial: boolean,
-  depth: number,
+  remainingDepth: number,
 ): Promise<LocalSource | null> {
   const source =
     (await findOfficialFiles(dataset, folder, isPartial)) ??
     (await findParquet(dataset, folder, isPartial))
-  if (source || depth === 0) return source
-  // This matches `cifar10`, `CIFAR-10` and `cifar_10`, but not `cifar100`. It also matches
-  // `archive`, because Kaggle calls every download archive.zip.
+  if (source || remainingDepth === 0) return source
+  // For the data set cifar10, this matches `cifar10`, `CIFAR-10` and `cifar_10`, but not
+  // `cifar100`. It also matches `archive`, because Kaggle calls every download archive.zip.
   const likelyNamePattern = new RegExp(
     `${dataset.name.replace(/-|(?<=\D)(?=\d)/g, '.?')}(?!\\d)|^archive`,
     'i',
@@ -74,7 +74,7 @@ async function searchFolder(
   for (const name of await listNames(folder)) {
     const nestedSource =
       likelyNamePattern.test(name) &&
-      (await searchFolder(dataset, path.join(folder, name), isPartial, depth - 1))
+      (await searchFolder(dataset, path.join(folder, name), isPartial, remainingDepth - 1))
     if (nestedSource && !(await isOtherDataset(dataset, nestedSource))) return nestedSource
   }
   return null
@@ -114,13 +114,13 @@ async function findOfficialFiles(
   isPartial: boolean,
 ): Promise<LocalSource | null> {
   const { archive, ownersFile, python } = dataset
-  const archives = archive
+  const archiveNames = archive
     ? [archive.fileName, ...(ownersFile ? [ownersFile, 'matlab.zip'] : [])]
     : []
   const addPartSuffixes = (names: string[]) => names.flatMap((name) => [name, `${name}-part`])
   const source =
     (await findFolder(dataset, location, ['', ...addPartSuffixes(dataset.folders)], isPartial)) ??
-    (await findArchive(location, archives, isPartial))
+    (await findArchive(location, archiveNames, isPartial))
   if (source || !python) return source
   // Keras 3 unpacks the archive into a folder whose name ends in `-target`.
   const folders = [...addPartSuffixes([python.folder]), `${python.folder}-target/${python.folder}`]
@@ -133,10 +133,10 @@ async function findOfficialFiles(
 async function findFolder(
   dataset: PublishedDataset,
   location: string,
-  names: string[],
+  subfolderNames: string[],
   isPartial: boolean,
 ): Promise<LocalSource | null> {
-  for (const folder of names.map((name) => (name ? path.join(location, name) : location)))
+  for (const folder of subfolderNames.map((name) => (name ? path.join(location, name) : location)))
     if (await isOfficialFolder(dataset, folder))
       return { kind: 'folder', path: folder, isPartial: isPartial || folder.endsWith('-part') }
   return null
@@ -185,6 +185,7 @@ export async function isOfficialFolder(
   dataset: PublishedDataset,
   folder: string,
 ): Promise<boolean> {
+  // A folder with a manifest holds the lab's own prepared copy, and not the official files.
   if (await isFile(path.join(folder, 'manifest.json'))) return false
   return (await findFile(dataset, folder, dataset.trainFiles[0])) !== null
 }

@@ -28,8 +28,10 @@ import {
 
 export function formatRunResult(summary: RunSummary): string {
   const { config, loss, sentBytes, personalizedAccuracy } = summary
-  const accuracy = summary.regression?.r2 ?? summary.accuracy
+  const accuracyOrR2 = summary.regression?.r2 ?? summary.accuracy
   const score = scores[getTask(config)]
+  // Only language models are scored by their loss. `positions` is their number of tokens in an
+  // example.
   const languageModel =
     score.field === 'loss' ? buildTrainedModel({ ...config, ...resolveInputFormat(config) }) : null
   const formatPercent = (fraction: number | null) =>
@@ -68,7 +70,7 @@ export function formatRunResult(summary: RunSummary): string {
   return [
     ...alignColumns(rows),
     '',
-    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracy?.averaged ?? null)}${unlessClientSampling(`, workers' mean ${formatPercent(accuracy?.mean ?? null)}, worst ${formatPercent(accuracy?.worst ?? null)}`)}`,
+    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracyOrR2?.averaged ?? null)}${unlessClientSampling(`, workers' mean ${formatPercent(accuracyOrR2?.mean ?? null)}, worst ${formatPercent(accuracyOrR2?.worst ?? null)}`)}`,
     ...(testSetTexts.averaged
       ? [
           `tested: the averaged model on ${testSetTexts.averaged}${unlessClientSampling(`; local models on ${testSetTexts.own}`)}`,
@@ -121,7 +123,7 @@ const formatBitsPerCharacter = (loss: number | null | undefined) =>
   typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-'
 
 /** With more classes than this, only those with the lowest recall are listed. */
-const MAX_RECALLS = 12
+const MAX_LISTED_RECALLS = 12
 
 function formatTaskMetrics({ config, regression, classification }: RunSummary): string[] {
   const formatError = ({ averaged, mean }: Scores) =>
@@ -134,8 +136,8 @@ function formatTaskMetrics({ config, regression, classification }: RunSummary): 
     recall === null ? [] : [{ name: classNames[label], recall }],
   )
   const shownRecalls =
-    classRecalls.length > MAX_RECALLS
-      ? classRecalls.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS)
+    classRecalls.length > MAX_LISTED_RECALLS
+      ? classRecalls.sort((a, b) => a.recall - b.recall).slice(0, MAX_LISTED_RECALLS)
       : classRecalls
   const recallText = shownRecalls
     .map(({ name, recall }) => `${truncateText(name)} ${Math.round(100 * recall)} %`)
@@ -201,10 +203,10 @@ function formatAngleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): s
 }
 
 function formatSkewLines({ workers }: RunSummary): string[] {
-  const classCounts = workers.flatMap(({ effectiveClasses }) => effectiveClasses ?? [])
-  if (classCounts.length < 2) return []
-  const mean = (sum(classCounts) / classCounts.length).toFixed(1)
-  const min = Math.min(...classCounts).toFixed(1)
-  const max = Math.max(...classCounts).toFixed(1)
+  const effectiveClassCounts = workers.flatMap(({ effectiveClasses }) => effectiveClasses ?? [])
+  if (effectiveClassCounts.length < 2) return []
+  const mean = (sum(effectiveClassCounts) / effectiveClassCounts.length).toFixed(1)
+  const min = Math.min(...effectiveClassCounts).toFixed(1)
+  const max = Math.max(...effectiveClassCounts).toFixed(1)
   return [`effective classes of a shard: ${mean} on average, from ${min} to ${max}`]
 }

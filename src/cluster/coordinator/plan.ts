@@ -15,10 +15,10 @@ import { backendNames, findUserData, numberOrNaN, parseRunConfig } from '../../e
 import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { sentSoFarSchema } from './sent-so-far.ts'
 
-const peerId = z.string().min(1).max(80)
+const peerIdSchema = z.string().min(1).max(80)
 export const MAX_TEXT_LENGTH = 2_000
-const boundedText = z.string().max(MAX_TEXT_LENGTH)
-const count = z.int().min(0)
+const boundedTextSchema = z.string().max(MAX_TEXT_LENGTH)
+const countSchema = z.int().min(0)
 const configSchema = z.unknown().transform((input, context) => {
   try {
     return parseRunConfig(input)
@@ -31,21 +31,28 @@ const configSchema = z.unknown().transform((input, context) => {
   }
 })
 
-const runFacts = z.object({
-  parameters: count,
+/**
+ * What a worker knows about a run once it is ready. `parameters` is the number of model parameters.
+ */
+const runFactsSchema = z.object({
+  parameters: countSchema,
   /** shards[rank][class]: number of images. */
-  shards: z.array(z.array(count).max(1_000)).max(MAX_TABS),
-  shardSize: count,
+  shards: z.array(z.array(countSchema).max(1_000)).max(MAX_TABS),
+  shardSize: countSchema,
   /**
    * Checksums of all shards, of the weights with which every worker starts, and of the order of a
    * published data set.
    */
-  checksums: z.object({ shards: count, weights: count, datasetOrder: count.optional() }),
+  checksums: z.object({
+    shards: countSchema,
+    weights: countSchema,
+    datasetOrder: countSchema.optional(),
+  }),
 })
 
 const phases = ['preparing', 'running', 'paused', 'finished', 'stopped', 'failed'] as const
 
-const runStatus = z
+const runStatusSchema = z
   .object({
     /** The run's id. */
     run: z.string().regex(/^[0-9A-Za-z-]{8,64}$/),
@@ -56,41 +63,44 @@ const runStatus = z
      * left the roster.
      */
     workers: z
-      .array(z.object({ id: peerId, name: z.string().max(60), sent: sentSoFarSchema.optional() }))
+      .array(
+        z.object({ id: peerIdSchema, name: z.string().max(60), sent: sentSoFarSchema.optional() }),
+      )
       .min(1)
       .max(MAX_TABS),
     /**
-     * The workers that train now, in rank order. Its number rises with every change of membership.
+     * The *roster*: the workers that train now, in rank order. `number` rises with every change of
+     * membership.
      */
-    roster: z.object({ number: count, members: z.array(peerId).min(1).max(MAX_TABS) }),
+    roster: z.object({ number: countSchema, members: z.array(peerIdSchema).min(1).max(MAX_TABS) }),
     /**
      * Tabs that are preparing to join the run as workers. `since` is the number of the roster when
      * they were asked to.
      */
-    coming: z.array(z.object({ id: peerId, since: count })).max(MAX_TABS),
+    coming: z.array(z.object({ id: peerIdSchema, since: countSchema })).max(MAX_TABS),
     phase: z.enum(phases),
     /** Tabs that must stay out because their workers would compute other results. */
-    refused: z.array(peerId).max(1_000),
+    refused: z.array(peerIdSchema).max(1_000),
     /** The workers continue from saved states, which they receive from the host. */
     restored: z.boolean(),
     /**
      * The tab that has the imported weights with which the run begins. Each tab builds its worker's
      * first state from them.
      */
-    weightsFrom: peerId.optional(),
+    weightsFrom: peerIdSchema.optional(),
     /** The workers also evaluate the untrained model. */
     evaluatesAtStart: z.boolean().optional(),
     /** The computer of each worker, while they measure their speed for `batchSizes`. */
     computers: z.array(z.string().max(80)).max(MAX_TABS).optional(),
     /** All workers pause before this gradient step, counted from 0. */
-    until: count.nullable(),
+    until: countSchema.nullable(),
     /** During this pause, all tabs send the states of their workers to the host. */
     saving: z.boolean(),
     /** Every worker stores its state after this many steps, for a common checkpoint. */
-    checkpointAt: count.optional(),
+    checkpointAt: countSchema.optional(),
     /** Tells the user what has happened. */
-    message: boundedText,
-    facts: runFacts.nullable(),
+    message: boundedTextSchema,
+    facts: runFactsSchema.nullable(),
   })
   .refine(({ workers, roster }) => {
     const workerNumbers = roster.members.map((id) =>
@@ -107,23 +117,23 @@ const runStatus = z
   )
 
 /** The host's position in a lesson, which every tab then shows. */
-export const shownLesson = z.object({
+export const shownLessonSchema = z.object({
   id: z.string().max(60),
   /** The lesson encoded as in a link; null for a built-in lesson. */
   code: z.string().max(12_000).nullable(),
-  step: count.max(100),
+  step: countSchema.max(100),
   /** Which of the step's runs is shown. */
-  trial: count.max(100),
+  trial: countSchema.max(100),
 })
 
-const peerIds = z.array(peerId).max(MAX_TABS)
+const peerIdsSchema = z.array(peerIdSchema).max(MAX_TABS)
 
 /**
  * Decides which rank, and so which shard, each tab gets in the next run. Tabs in `order` come
  * first, in that order. All others follow in the order in which they joined the room. Tabs in
  * `sitOut` keep their position but only watch. Ids of tabs that have left do no harm.
  */
-const assignmentSchema = z.object({ order: peerIds, sitOut: peerIds })
+const assignmentSchema = z.object({ order: peerIdsSchema, sitOut: peerIdsSchema })
 
 export type Assignment = z.output<typeof assignmentSchema>
 
@@ -134,26 +144,26 @@ const planSchema = z.object({
   assignment: assignmentSchema,
   /** Tabs that join the room during a run train in it. */
   latecomers: z.boolean(),
-  lesson: shownLesson.nullable(),
-  run: runStatus.nullable(),
+  lesson: shownLessonSchema.nullable(),
+  run: runStatusSchema.nullable(),
 })
 
-const formerIdentitySchema = z.object({ run: z.string().max(64), worker: count })
+const formerIdentitySchema = z.object({ run: z.string().max(64), worker: countSchema })
 
 const aboutSchema = z.object({
   /** Null until the page's worker has reported its backend. */
   backend: z
     .object({
       name: z.enum(backendNames).exclude(['auto']),
-      reason: boundedText,
-      adapter: boundedText.nullable(),
+      reason: boundedTextSchema,
+      adapter: boundedTextSchema.nullable(),
       hardware: z.boolean(),
       selfTest: z
         .object({
           loss: numberOrNaN,
           gradient: numberOrNaN,
           speedup: numberOrNaN,
-          kernels: boundedText.optional(),
+          kernels: boundedTextSchema.optional(),
         })
         .nullable(),
     })
@@ -163,25 +173,28 @@ const aboutSchema = z.object({
   /** The worker that the tab was before it was reloaded. */
   before: formerIdentitySchema.nullable(),
   /** Progress of the worker in preparing the run. */
-  preparing: z.object({ stage: boundedText, fraction: z.number() }).nullable(),
+  preparing: z.object({ stage: boundedTextSchema, fraction: z.number() }).nullable(),
   /** A script has given the tab its shard for the next run. */
   hasShard: z.boolean().optional(),
   /** The tab shows somebody's results, and joins no run that is under way. */
   onlyReads: z.boolean().optional(),
   /** The worker runs without a browser, so there is no page that anybody sees. */
   headless: z.boolean(),
-  /** The same for all tabs of a browser. Null without one, and for older tabs. */
+  /**
+   * An id that all tabs of a browser share. Null without a browser, and for tabs of older versions.
+   */
   browser: z.string().max(80).nullable().default(null),
   /**
    * The tab has opened the lab by a loopback address, as other browsers and headless workers of its
    * computer may have.
    */
   isLocal: z.boolean().optional(),
-  /** The same for the command line's workers on one computer, within this room. */
+  /** An id that the command line's workers on one computer share, within this room. */
   computer: z.string().max(80).optional(),
   /**
    * Set if the tab's user is busy, so that the tab stays out of runs that others start. The value
-   * names the only kind of own data whose runs it still joins, or is `itself` if it joins none.
+   * is the only kind of user data, such as `pictures`, whose runs the tab still joins, or `itself`
+   * if it joins none.
    */
   keepsTo: z.string().max(20).nullable().default(null),
 })
@@ -189,35 +202,35 @@ const aboutSchema = z.object({
 const reportSchema = z.object({
   run: z.string().max(64),
   /** Number of the roster when the worker was asked to prepare. */
-  since: count,
+  since: countSchema,
   /** Set once the worker is ready and linked to its partners. */
-  facts: runFacts.nullable(),
+  facts: runFactsSchema.nullable(),
   /** Name and version of the browser; empty until the worker is ready. */
   browser: z.string().max(60),
   /** The time of a gradient step, if the worker was asked to measure it. */
   stepMs: z.number().positive().optional(),
   /** The worker is waiting before this gradient step. */
-  pausedAt: count.nullable(),
+  pausedAt: countSchema.nullable(),
   /**
    * Set if the pause came too late: the step (counted from 0) that the worker is already in. The
    * others must do that step too.
    */
-  beyond: count,
+  beyond: countSchema,
   finished: z.boolean(),
-  failure: boundedText.nullable(),
+  failure: boundedTextSchema.nullable(),
   /**
    * The worker asks for a new roster of the same members, in place of the one with this number.
    * `message` says why.
    */
-  renew: z.object({ roster: count, message: boundedText }).nullable(),
+  renew: z.object({ roster: countSchema, message: boundedTextSchema }).nullable(),
   /**
    * The worker has been waiting long for these peers in this roster. `overdue`: far longer than a
    * round usually takes. `again`: even after a new roster.
    */
   stalled: z
     .object({
-      roster: count,
-      peers: z.array(peerId).max(MAX_TABS),
+      roster: countSchema,
+      peers: z.array(peerIdSchema).max(MAX_TABS),
       overdue: z.boolean(),
       again: z.boolean(),
     })
@@ -238,9 +251,9 @@ const requestSchema = z.discriminatedUnion('type', [
 ])
 
 const messageSchema = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('ask'), id: count, ask: z.unknown() }),
+  z.object({ type: z.literal('ask'), id: countSchema, ask: z.unknown() }),
   /** The host's answer; null if it has done what was asked. */
-  z.object({ type: z.literal('answer'), id: count, error: boundedText.nullable() }),
+  z.object({ type: z.literal('answer'), id: countSchema, error: boundedTextSchema.nullable() }),
   /** From a tab to the host: events of its own worker. From the host: events of all workers. */
   z.object({
     type: z.literal('metrics'),
@@ -263,9 +276,9 @@ const messageSchema = z.discriminatedUnion('type', [
 ])
 
 export type RunPhase = (typeof phases)[number]
-export type RunFacts = z.output<typeof runFacts>
-export type RunStatus = z.output<typeof runStatus>
-export type ShownLesson = z.output<typeof shownLesson>
+export type RunFacts = z.output<typeof runFactsSchema>
+export type RunStatus = z.output<typeof runStatusSchema>
+export type ShownLesson = z.output<typeof shownLessonSchema>
 export type RoomPlan = z.output<typeof planSchema> & ExtraPlan
 export type About = z.output<typeof aboutSchema> & ExtraAbout
 /** The fields that extras declare. */
@@ -319,9 +332,9 @@ export const readReport = createReader(reportSchema, null)
  * Returns null for an invalid message, and 'new' for a type that only extras or newer versions
  * know.
  */
-export const readMessage = createKindReader(messageSchema)
-/** Like `readMessage`. */
-export const readRequest = createKindReader(requestSchema)
+export const readMessage = createTypedMessageReader(messageSchema)
+/** Returns null for an invalid request, and 'new' for one of an unknown type. */
+export const readRequest = createTypedMessageReader(requestSchema)
 
 /** Reads which worker a tab was, as it has stored it for the time after a reload. */
 export function parseFormerIdentity(json: string | null | undefined): About['before'] {
@@ -332,7 +345,7 @@ export function parseFormerIdentity(json: string | null | undefined): About['bef
   }
 }
 
-function createKindReader<T>(
+function createTypedMessageReader<T>(
   schema: z.ZodType<T> & Parameters<typeof hasUnknownType>[0],
 ): (value: unknown) => T | 'new' | null {
   return (value) => schema.safeParse(value).data ?? (hasUnknownType(schema, value) ? 'new' : null)

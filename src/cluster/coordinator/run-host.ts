@@ -1,6 +1,8 @@
 /*
- * Runs the host's state machine (host-machine.ts), and writes its decisions into the room's plan.
- * Every tab has this object, because every tab may become the host.
+ * Runs the host's state machine (host-machine.ts), and writes its decisions into the room's plan,
+ * which is the state that the host publishes to all tabs. Every tab has this object, because every
+ * tab may become the host. An *about* is what a tab publishes about itself, and *extras* are
+ * optional features with requests of their own.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
@@ -30,8 +32,8 @@ export class RunHost {
   }
 
   /** Carries out what a tab asks for. That may be the host's own tab. */
-  handleRequest(requesterId: PeerId, parsed: ParsedRequest): Refusal {
-    switch (parsed.kind) {
+  handleRequest(requesterId: PeerId, parsedRequest: ParsedRequest): Refusal {
+    switch (parsedRequest.kind) {
       case 'invalid':
         return 'The host does not understand this request.'
       case 'unknown':
@@ -39,14 +41,15 @@ export class RunHost {
       case 'run':
         return (
           this.checkLock(requesterId, 'start, pause or stop runs') ??
-          this.handleRunRequest(requesterId, parsed.request)
+          this.handleRunRequest(requesterId, parsedRequest.request)
         )
       case 'extra':
         return (
-          this.checkLock(requesterId, parsed.handler.actionName) ?? this.handleExtraRequest(parsed)
+          this.checkLock(requesterId, parsedRequest.handler.actionName) ??
+          this.handleExtraRequest(parsedRequest)
         )
       default:
-        return parsed satisfies never
+        return parsedRequest satisfies never
     }
   }
 

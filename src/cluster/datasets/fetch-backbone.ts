@@ -27,7 +27,8 @@ const { packed: packedSource, published: publishedSource } = backbone
  */
 export const BACKBONE_PENDING_STATUS = 202
 /**
- * The header that comes with that status while the server is downloading: the fraction that it has.
+ * The header that comes with `BACKBONE_PENDING_STATUS` while the server is downloading. Its value
+ * is the fraction that has arrived.
  */
 export const BACKBONE_PROGRESS_HEADER = 'Tabswarm-Progress'
 
@@ -141,17 +142,17 @@ async function downloadVerified(
     `the pretrained backbone could not be loaded from ${new URL(url).host} (${reason})`
   const createFailure = (reason: string) => new LabError('model', formatFailure(reason))
   let receivedBytes = 0
-  let furthestByte = 0
+  let mostBytesOfEarlierAttempts = 0
   let hash = sha256.create()
   return withBackoff(async () => {
-    furthestByte = Math.max(furthestByte, receivedBytes)
+    mostBytesOfEarlierAttempts = Math.max(mostBytesOfEarlierAttempts, receivedBytes)
     const stallController = new AbortController()
     const startStallTimer = () =>
       setTimeout(
         () => stallController.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)),
         STALL_TIMEOUT_MS,
       )
-    let timer = startStallTimer()
+    let stallTimer = startStallTimer()
     try {
       const headers: HeadersInit = receivedBytes > 0 ? { Range: `bytes=${receivedBytes}-` } : {}
       const response = await fetch(url, {
@@ -164,8 +165,9 @@ async function downloadVerified(
         throw await createPendingError(response, onBytes)
       if (isMissing(response)) return null
       const refusal = describeRefusal(response)
-      const hints = readRetryHints(response)
-      if (refusal && hints) throw new TransientError('model', formatFailure(refusal), hints)
+      const retryHints = readRetryHints(response)
+      if (refusal && retryHints)
+        throw new TransientError('model', formatFailure(refusal), retryHints)
       if (refusal || !response.body) throw createFailure(refusal ?? 'an empty answer')
       // A server without range requests sends the whole file again.
       if (response.status !== 206) {
@@ -176,8 +178,8 @@ async function downloadVerified(
       while (true) {
         const { value: chunk } = await reader.read()
         if (!chunk) break
-        clearTimeout(timer)
-        timer = startStallTimer()
+        clearTimeout(stallTimer)
+        stallTimer = startStallTimer()
         if (receivedBytes + chunk.length > file.length)
           throw createFailure(`it has more than the expected ${file.length} bytes`)
         file.set(chunk, receivedBytes)
@@ -195,10 +197,10 @@ async function downloadVerified(
       if (cause instanceof LabError) throw cause
       throw new TransientError('model', formatFailure(getErrorMessage(cause)), {
         cause,
-        madeProgress: receivedBytes > furthestByte,
+        madeProgress: receivedBytes > mostBytesOfEarlierAttempts,
       })
     } finally {
-      clearTimeout(timer)
+      clearTimeout(stallTimer)
       stallController.abort()
     }
   })

@@ -41,28 +41,29 @@ const WORKER_BYTES = 0.5 * MIB
  * The copies outside of WebAssembly of each vector that is averaged for an evaluation: the worker's
  * own, the mean, and the messages that compute it, until they are garbage collected.
  */
-const VECTORS_PER_MEAN = 5
+const COPIES_PER_AVERAGED_VECTOR = 5
 /**
  * The copies that a worker needs to add up the updates of simulated clients: a sum in float64, and
  * a client's update.
  */
-const VECTORS_PER_SUM = 5
+const VECTORS_FOR_CLIENT_SUM = 5
 
 async function estimateMemory(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
-  const { countPlanBytes, MAX_KERNEL_BYTES } = await loadPlanBytes()
+  const { countPlanBytes, MAX_KERNEL_BYTES: maxWasmBytes } = await loadPlanBytes()
   const inputFormat = resolveInputFormat(config)
   const model = buildTrainedModel({ ...config, ...inputFormat })
   const vectorBytes = Float32Array.BYTES_PER_ELEMENT * model.size
   const imageBytes = inputFormat.imageShape.reduce((product, size) => product * size, 1)
   const { keptVectors, evaluatedVectors } = countAlgorithmVectors(config)
-  // Each worker also has a gradient, and each thread two more vectors and the memory of a pass.
+  // Each worker also has a gradient. Each thread has two more vectors, and the buffers of one
+  // forward and backward pass (`countPlanBytes`).
   const wasmBytes =
     Math.ceil(workers / threads) * (keptVectors + 1) * vectorBytes +
     2 * vectorBytes +
     countPlanBytes(model, batchSize)
   const inFlightBytes = usesGlobalAverage(config) ? estimateInFlightBytes(config, vectorBytes) : 0
-  const bytesPerWorker = WORKER_BYTES + VECTORS_PER_MEAN * evaluatedVectors * vectorBytes
+  const bytesPerWorker = WORKER_BYTES + COPIES_PER_AVERAGED_VECTOR * evaluatedVectors * vectorBytes
   const clientBytes = usesClientSampling(config) ? estimateClientBytes(config, vectorBytes) : null
   // With simulated clients, every thread has all training images. Otherwise the threads divide
   // them.
@@ -76,7 +77,7 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
     dataBytes +
     (clientBytes?.allStates ?? 0) +
     workers * (clientBytes?.sumsPerWorker ?? 0)
-  return { totalBytes, wasmBytes, maxWasmBytes: MAX_KERNEL_BYTES, inFlightBytes }
+  return { totalBytes, wasmBytes, maxWasmBytes, inFlightBytes }
 }
 
 /**
@@ -90,7 +91,7 @@ function estimateClientBytes(
   const { keptByClients = [] } = findAlgorithm(algorithm) ?? {}
   return {
     allStates: keptByClients.length * Math.min(clients, clientsPerRound * steps) * vectorBytes,
-    sumsPerWorker: VECTORS_PER_SUM * vectorBytes,
+    sumsPerWorker: VECTORS_FOR_CLIENT_SUM * vectorBytes,
   }
 }
 
@@ -163,11 +164,11 @@ function countAlgorithmVectors(config: RunConfig): {
   evaluatedVectors: number
 } {
   const { id, ...hyperparameters } = config.algorithm
-  let count = 0
+  let allocatedVectorCount = 0
   const space = {
     size: 1,
     zeros() {
-      count++
+      allocatedVectorCount++
       return createPlainVectorSpace(1).zeros()
     },
   }
@@ -185,7 +186,7 @@ function countAlgorithmVectors(config: RunConfig): {
       isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
     })
   return {
-    keptVectors: count,
+    keptVectors: allocatedVectorCount,
     evaluatedVectors: [algorithm?.model, algorithm?.evaluationPoint, algorithm?.correction].filter(
       Boolean,
     ).length,

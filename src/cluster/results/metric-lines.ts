@@ -27,7 +27,10 @@ export interface HeaderFacts {
   names: string[]
   /** shards[rank][class]: number of images. */
   shards: number[][] | null
-  /** Follows from the configuration, but saves programs that read the file the computation. */
+  /**
+   * The spectral gap of the mixing matrix. It follows from the configuration, but is stored so that
+   * readers of the file need not compute it.
+   */
   spectralGap: number | null
   /** Number of model parameters. */
   parameters: number | null

@@ -44,7 +44,7 @@ export interface Machine {
 }
 
 type PlacementRequest = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
-type PlacedOptions = Omit<
+type OptionsAfterPlacement = Omit<
   SimulationOptions,
   'config' | 'links' | 'backend' | 'dataAccess' | 'ports'
 >
@@ -56,12 +56,14 @@ export interface Placement {
   /** A sentence about the memory that the run needs; null where that is not known, as on a GPU. */
   memoryNote: string | null
   /** Prepares the workers. */
-  create(options: PlacedOptions): Promise<Simulation>
+  create(options: OptionsAfterPlacement): Promise<Simulation>
   /**
-   * Prepares and runs the workers, up to the summary. A single worker shares its batches with the
-   * other threads.
+   * Prepares the workers, runs them to the end, and returns the summary. If there is only one
+   * worker, the other threads help it compute its batches.
    */
-  simulate(options: PlacedOptions & Omit<WholeRunOptions, 'config'>): Promise<SimulationResult>
+  simulate(
+    options: OptionsAfterPlacement & Omit<WholeRunOptions, 'config'>,
+  ): Promise<SimulationResult>
   /** Releases the reserved cores. */
   release(): void
 }
@@ -83,13 +85,13 @@ export async function placeSimulation(
     backend ??
     (localDataAccess && (await openBackendFor(config, localWorkers, computer, progressOptions)))
   const usefulThreads = Math.min(countCpuThreads(config, localWorkers, maxThreads), config.workers)
-  const choice = localBackend?.choice ?? (await backends.choose(config.backend, config))
+  const backendChoice = localBackend?.choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
-  const wantedThreads = isOnGpu(choice.name) ? 1 : usefulThreads
+  const wantedThreads = isOnGpu(backendChoice.name) ? 1 : usefulThreads
   const cores = await machine.takeCores?.(wantedThreads)
   const threads = Math.max(1, cores?.count ?? wantedThreads)
   const release = () => cores?.release()
-  const create = (options: PlacedOptions) =>
+  const create = (options: OptionsAfterPlacement) =>
     localDataAccess && localBackend && threads === 1
       ? createSimulation({
           ...options,
@@ -98,22 +100,31 @@ export async function placeSimulation(
           links,
           backend: localBackend,
         })
-      : createThreadedSimulation({ ...options, config, links, choice, threads, startThread })
+      : createThreadedSimulation({
+          ...options,
+          config,
+          links,
+          choice: backendChoice,
+          threads,
+          startThread,
+        })
   const simulate: Placement['simulate'] = ({ signal, ...options }) => {
-    const helpers =
+    const batchHelperThreads =
       localBackend && config.workers === 1
         ? startBatchHelpers(localBackend, machine.maxThreads - 1, startThread)
         : null
-    return runToSummary({ ...options, config, signal }, choice, (onEvent) =>
+    return runToSummary({ ...options, config, signal }, backendChoice, (onEvent) =>
       create({ ...options, onEvent }),
-    ).finally(helpers?.end)
+    ).finally(batchHelperThreads?.end)
   }
   try {
-    const memoryNote = isOnGpu(choice.name) ? null : await checkMemory(config, threads, memory)
+    const memoryNote = isOnGpu(backendChoice.name)
+      ? null
+      : await checkMemory(config, threads, memory)
     if (needsDatasetFiles(config)) await machine.prepareDataset?.(config.dataset)
     // The backbone is cached now, or else all threads would download it at once.
     if (isPretrained(config.model)) await localDataAccess?.loadBackbone?.()
-    return { choice, threads, memoryNote, create, simulate, release }
+    return { choice: backendChoice, threads, memoryNote, create, simulate, release }
   } catch (error) {
     release()
     throw error

@@ -39,7 +39,8 @@ import type {
 import { runToSummary, type SimulationResult } from './whole-run.ts'
 
 /**
- * If the workers' models together have more parameters, only the first worker's is sent to the UI.
+ * If the workers' models together have more parameters than this, only the first worker's model is
+ * sent to the UI.
  */
 const MAX_SHOWN_PARAMETERS = 4_000_000
 
@@ -108,18 +109,20 @@ class SingleThreadSimulation implements LocalSimulation {
   private readonly saveWaiters: (() => void)[] = []
 
   constructor(private readonly options: SimulationOptions) {
+    // A rank has a message port if its worker runs in another thread. `links` describes the
+    // simulated network.
     const { config, links, ports = [] } = options
     const members = Array.from({ length: config.workers }, (_, rank) => `worker-${rank}`)
     this.roster = { number: 1, members }
     this.ranks = [...members.keys()].filter((rank) => !ports[rank])
-    const peersHere = this.ranks.map((rank) => members[rank])
-    const portsElsewhere = new Map(
+    const localPeers = this.ranks.map((rank) => members[rank])
+    const portsByRemotePeer = new Map(
       members.flatMap((peer, rank) => (ports[rank] ? [[peer, ports[rank]]] : [])),
     )
-    this.network = createMemoryNetwork(peersHere, {
+    this.network = createMemoryNetwork(localPeers, {
       links,
       seed: config.seed,
-      ports: portsElsewhere,
+      ports: portsByRemotePeer,
     })
   }
 
@@ -133,8 +136,8 @@ class SingleThreadSimulation implements LocalSimulation {
     this.classCounts = mergeShardClassCounts(
       this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })),
     )
-    // A single worker may lack classes, since such a run shows what it would gain from others. With
-    // several threads, the caller checks.
+    // The shard of a worker that trains alone may lack classes, since such a run shows what it
+    // would gain from others. With several threads, the caller does this check.
     if (this.ranks.length === config.workers && config.workers > 1)
       checkAllClassesPresent(config, this.classCounts)
   }
@@ -158,8 +161,8 @@ class SingleThreadSimulation implements LocalSimulation {
       backend: links
         ? withSimulatedClock(backend, clock)
         : withBatchedWorkers(backend, this.ranks.length),
-      // Simulated time is computed from real frames, so with links, workers must not exchange
-      // vectors directly on the GPU.
+      // With simulated `links`, the time is computed from the messages that are really sent, so
+      // workers must not exchange vectors directly on the GPU.
       sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
       onInsight: (insight) => {

@@ -23,20 +23,22 @@ export interface SimulatedWorkerState extends WorkerState {
 }
 
 /**
- * Workers of a checkpoint, by rank. A function is called for one worker after the other, because
- * all together may be too large for the memory.
+ * The states of a checkpoint's workers, by rank. They may be given as a function, which is called
+ * for one worker after the other, because all states together may be too large for the memory.
  */
 export type SavedWorkers =
   | readonly SimulatedWorkerState[]
   | ((rank: number) => Promise<SimulatedWorkerState>)
 
 export interface SimulationOptions extends Pick<DataRun, 'userExamples'> {
+  /** The run's id. */
   run: string
   config: RunConfig
   /** By default, there is only the built-in data set. */
   dataAccess?: DataAccess
   backend: Backend
   onEvent?(event: MetricEvent): void
+  /** Receives data that only the UI needs, such as the workers' models. */
   onInsight?(insight: Insight): void
   /** Called when all workers wait before this step (counted from 0) because of `runUntil`. */
   onPaused?(step: number): void

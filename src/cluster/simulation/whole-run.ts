@@ -1,3 +1,7 @@
+/*
+ * Runs a simulation to its end, and builds its summary from the metric events.
+ */
+
 import type { BackendChoice, MetricEvent, RunConfig } from '../../engine/index.ts'
 import { Checkpointing, type CheckpointSink } from '../checkpoint/checkpointing.ts'
 import { RunningSummary, type RunSummary } from '../results/summary.ts'
@@ -8,16 +12,18 @@ export interface SimulationResult {
 }
 
 export interface WholeRunOptions {
+  /** The run's id. */
   run: string
   config: RunConfig
   /** Called when the workers are ready. The summary is kept up to date during the run. */
   onBegin?(summary: RunningSummary): void
   /** Events are not kept, so a caller that wants all of them must collect them here. */
   onEvent?(event: MetricEvent): void
+  /** The saved states from which the workers continue. */
   saved?: SimulationOptions['saved']
   /**
-   * Receives all workers between two rounds, at intervals and once more before the signal stops
-   * them. All events up to that point, and no later ones, have been reported before.
+   * Receives the states of all workers between two rounds: at intervals, and once more before
+   * `signal` stops them. By then, exactly the events up to that point have been reported.
    */
   onSave?: CheckpointSink
   /** Whether `onSave` is also called after the last step, so that the run can be made longer. */
@@ -32,11 +38,11 @@ export interface WholeRunOptions {
 export async function runToSummary(
   { run, config, onBegin, onEvent, onSave, savesEnd, signal }: WholeRunOptions,
   /** Backend of each worker. */
-  choice: BackendChoice,
-  prepare: (onEvent: (event: MetricEvent) => void) => Promise<Simulation>,
+  backendChoice: BackendChoice,
+  prepareSimulation: (onEvent: (event: MetricEvent) => void) => Promise<Simulation>,
 ): Promise<SimulationResult> {
   let runningSummary: RunningSummary | null = null
-  const simulation = await prepare((event) => {
+  const simulation = await prepareSimulation((event) => {
     runningSummary?.add(event)
     onEvent?.(event)
   })
@@ -44,7 +50,7 @@ export async function runToSummary(
   const stop = () => void (checkpointing ? checkpointing.saveAndStop() : simulation.stop())
   try {
     const backends = Array.from({ length: config.workers }, () => ({
-      ...choice,
+      ...backendChoice,
       selfTest: simulation.facts.selfTest,
     }))
     runningSummary = new RunningSummary({ run, config, backends, simulated: true })

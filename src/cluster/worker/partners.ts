@@ -36,22 +36,22 @@ export function listPartners(config: RunConfig, roster: Roster, self: PeerId): P
 }
 
 function computePartners(config: RunConfig, { members }: Roster, self: PeerId): PeerId[] {
-  const size = members.length
+  const workerCount = members.length
   const rank = members.indexOf(self)
   if (rank < 0) return []
   // Every run needs an all-gather, at least for evaluations and after a worker has left.
-  const ranks = new Set(listGatherPartners(rank, size))
+  const partnerRanks = new Set(listGatherPartners(rank, workerCount))
   const addNeighbors = (targetsByRank: number[][]) =>
     targetsByRank.forEach((targets, from) => {
       for (const to of targets) {
-        if (from === rank) ranks.add(to)
-        else if (to === rank) ranks.add(from)
+        if (from === rank) partnerRanks.add(to)
+        else if (to === rank) partnerRanks.add(from)
       }
     })
   if (findPartnerKind(config) === 'neighbors')
-    addNeighbors(buildUnionGraph(chooseTopology(config, size), size))
-  if (config.aggregation === 'server') addNeighbors(buildUnionGraph('star', size))
-  return [...ranks].sort((a, b) => a - b).map((other) => members[other])
+    addNeighbors(buildUnionGraph(chooseTopology(config, workerCount), workerCount))
+  if (config.aggregation === 'server') addNeighbors(buildUnionGraph('star', workerCount))
+  return [...partnerRanks].sort((a, b) => a - b).map((other) => members[other])
 }
 
 /** @throws LabError if the topology does not exist for this number of workers */
@@ -65,9 +65,12 @@ export function assertTopologyExists(config: RunConfig): void {
  * number, or to the user's own graph. The workers then form a ring, or a chain if the algorithm
  * needs a tree.
  */
-export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 'chain' | null {
+export function findFallbackTopology(
+  config: RunConfig,
+  workerCount: number,
+): 'ring' | 'chain' | null {
   try {
-    mixingMatrix(resolveTopology(config), size)
+    mixingMatrix(resolveTopology(config), workerCount)
     return null
   } catch {
     const allowsRing = findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') ?? true
@@ -75,8 +78,8 @@ export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 
   }
 }
 
-const chooseTopology = (config: RunConfig, size: number): Topology =>
-  findFallbackTopology(config, size) ?? resolveTopology(config)
+const chooseTopology = (config: RunConfig, workerCount: number): Topology =>
+  findFallbackTopology(config, workerCount) ?? resolveTopology(config)
 
 /**
  * Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation.
@@ -109,30 +112,36 @@ export function computeSpectralGap(config: RunConfig): number | null {
  */
 export function createMixingSchedule(
   config: RunConfig,
-): (size: number, round: number) => MixingMatrix {
+): (workerCount: number, round: number) => MixingMatrix {
   const matrices = new Map<number, MixingMatrix>()
-  const buildFixedMatrix = (size: number) => {
-    const matrix = mixingMatrix(chooseTopology(config, size), size)
+  const buildFixedMatrix = (workerCount: number) => {
+    const matrix = mixingMatrix(chooseTopology(config, workerCount), workerCount)
     return findAlgorithm(config.algorithm)?.mixesLazily ? makeLazy(matrix) : matrix
   }
-  const getFullMatrix = (size: number, round: number) => {
+  const getFullMatrix = (workerCount: number, round: number) => {
     if (isTimeVarying(config.topology))
-      return mixingMatrix(resolveTopology(config), size, { seed: config.seed, round })
-    const matrix = matrices.get(size) ?? buildFixedMatrix(size)
-    matrices.set(size, matrix)
+      return mixingMatrix(resolveTopology(config), workerCount, { seed: config.seed, round })
+    const matrix = matrices.get(workerCount) ?? buildFixedMatrix(workerCount)
+    matrices.set(workerCount, matrix)
     return matrix
   }
   if (config.participation === 1) return getFullMatrix
-  return (size, round) =>
-    restrictToParticipants(getFullMatrix(size, round), drawParticipants(config, size, round))
+  return (workerCount, round) =>
+    restrictToParticipants(
+      getFullMatrix(workerCount, round),
+      drawParticipants(config, workerCount, round),
+    )
 }
 
 /**
  * The matrix of a round in which only these workers gossip. All others keep their vectors, and
  * weights between them and others go to the diagonal.
  */
-function restrictToParticipants(matrix: MixingMatrix, ranks: readonly number[]): MixingMatrix {
-  const takesPart = matrix.map((_, rank) => ranks.includes(rank))
+function restrictToParticipants(
+  matrix: MixingMatrix,
+  partnerRanks: readonly number[],
+): MixingMatrix {
+  const takesPart = matrix.map((_, rank) => partnerRanks.includes(rank))
   return matrix.map((row, i) => {
     const weights = row.map((weight, j) => (i !== j && takesPart[i] && takesPart[j] ? weight : 0))
     weights[i] = 1 - weights.reduce((sum, weight) => sum + weight, 0)

@@ -38,7 +38,10 @@ export interface RunWorkerOptions {
   joinsAs?: JoinKind
   /** The bytes that a returning worker had sent before it left. */
   sentBefore?: TrainerOptions['sentBefore']
-  /** Set if the run began from a checkpoint or imported weights, which this worker has missed. */
+  /**
+   * Set if the run began from a checkpoint or imported weights, and this worker joined too late to
+   * get that initial model.
+   */
   startIsUnknown?: boolean
   transport: Transport
   /**
@@ -46,12 +49,14 @@ export interface RunWorkerOptions {
    * nobody can predict it.
    */
   isSimulated?: boolean
+  /** Set if the untrained model is evaluated too. */
   evaluatesAtStart?: boolean
   load: DataLoader
   backend: Backend
   /** Set if all workers of the run have this backend, so that a GPU can combine their vectors. */
   sharedDevice?: SharedDevice
   onEvent(event: MetricEvent): void
+  /** Receives data that only the UI needs, such as the worker's model. */
   onInsight?(insight: Insight): void
   onPaused?(step: number): void
   onRoundEnd?: TrainerOptions['onRoundEnd']

@@ -1,6 +1,8 @@
 /*
- * The inverse of resolving: finds a few choices that resolve to a given complete configuration,
- * such as that of a checkpoint or a message.
+ * Resolving expands the user's *choices* (the settings that they give) into a complete
+ * configuration. This file does the inverse: it finds a few choices that resolve to a given
+ * configuration, such as that of a checkpoint or a message. A *path* names a setting, as in
+ * `algorithm.localSteps`.
  */
 
 import type { RunConfig } from './fields/index.ts'
@@ -55,7 +57,7 @@ export function findMinimalChoices(
     }
     mismatches = findMismatches(choices)
   }
-  // Remove each choice without which nothing more differs.
+  // Remove each choice whose removal causes no new mismatch.
   const removablePaths = Object.keys(choices).filter((path) => !(path in fixedChoices))
   for (const path of removablePaths.reverse()) {
     const fewerChoices = filterValues(choices, (otherPath) => otherPath !== path)

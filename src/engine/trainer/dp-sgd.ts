@@ -22,7 +22,7 @@ export async function computeNoisyGradient(
   output: Vector,
   {
     clip,
-    deviation,
+    deviation: noiseStdDev,
     random,
     isNoiseOnly,
   }: {
@@ -33,7 +33,7 @@ export async function computeNoisyGradient(
   },
 ): Promise<void> {
   const count = countExamples(runner.model, batch)
-  const sum = new Float32Array(output.size)
+  const clippedSum = new Float32Array(output.size)
   const sumOnGpu = output.gpu?.zerosLike()
   for (let example = 0; example < count; example++) {
     await runner.gradient(
@@ -41,25 +41,27 @@ export async function computeNoisyGradient(
       sliceBatch(runner.model, batch, { first: example, count: 1 }),
       output,
     )
-    // One gradient is computed even then, because the trainer reads a loss after every step.
+    // One gradient is computed even if only noise is wanted, because the trainer reads a loss after
+    // every step.
     if (isNoiseOnly) break
     if (sumOnGpu) {
       output.gpu?.addClippedTo(sumOnGpu, clip)
       continue
     }
     const gradient = await output.read()
-    let squares = 0
+    let squaredNorm = 0
     // An ordinary loop, because Float32Array.reduce takes ten times as long, more than the gradient
     // itself.
-    for (let k = 0; k < gradient.length; k++) squares += gradient[k] * gradient[k]
-    const norm = Math.sqrt(squares)
+    for (let k = 0; k < gradient.length; k++) squaredNorm += gradient[k] * gradient[k]
+    const norm = Math.sqrt(squaredNorm)
     // A gradient without a finite length would drown the noise, so it is left out.
     const factor = Number.isFinite(norm) ? Math.min(1, clip / norm) : 0
-    if (factor > 0) for (let k = 0; k < sum.length; k++) sum[k] += factor * gradient[k]
+    if (factor > 0)
+      for (let k = 0; k < clippedSum.length; k++) clippedSum[k] += factor * gradient[k]
   }
-  const drawNoise = createNormalSampler(random, deviation)
-  for (let k = 0; k < sum.length; k++) sum[k] = (sum[k] + drawNoise()) / count
-  output.write(sum)
+  const drawNoise = createNormalSampler(random, noiseStdDev)
+  for (let k = 0; k < clippedSum.length; k++) clippedSum[k] = (clippedSum[k] + drawNoise()) / count
+  output.write(clippedSum)
   if (sumOnGpu) output.add(1 / count, sumOnGpu)
   sumOnGpu?.dispose()
 }

@@ -41,14 +41,20 @@ export interface EvaluatedVectors {
 }
 
 export interface VectorParts extends Pick<ScoringParts, 'runner' | 'test'> {
-  /** whether the invariants of a small model, too, are checked on a sample of its entries */
+  /**
+   * Invariants of a large model are always checked on a sample of its entries. If this is set, so
+   * are those of a small one.
+   */
   samplesInvariants?: boolean
 }
 
 /** The distance between the entries of a vector that are sampled. */
 const SAMPLE_STRIDE = 101
-/** The number of strided sums in the sketch of a pull. */
-const SKETCH_SUMS = 7
+/**
+ * A pull is summarized by this many sums (its *sketch*). Entry k is added to the sum k modulo this
+ * number.
+ */
+const SKETCH_SUM_COUNT = 7
 /** The share of the model's squared norm that is added to the pull's, as a floor for rounding errors. */
 const ROUNDING_FLOOR = 1e-4
 
@@ -58,6 +64,7 @@ export async function readEvaluatedVectors(
 ): Promise<EvaluatedVectors> {
   const { state } = parts.runner
   const own = { model: await algorithm.model.read(), state: state && (await state.read()) }
+  // Lets the algorithm write into a temporary vector on the device, and reads that back.
   const writeAndRead = (
     write: (output: Vector) => void,
     read: (vector: Vector) => Promise<Float32Array>,
@@ -104,7 +111,7 @@ export async function readEvaluatedVectors(
  * zero, so does each of these sums.
  */
 function sketchPull(pull: Float32Array, model: Float32Array): number[] {
-  const sums = new Array<number>(SKETCH_SUMS).fill(0)
+  const sums = new Array<number>(SKETCH_SUM_COUNT).fill(0)
   for (let k = 0; k < pull.length; k++) sums[k % sums.length] += pull[k]
   return [Math.sqrt(squaredNorm(pull) + ROUNDING_FLOOR * squaredNorm(model)), ...sums]
 }
@@ -144,7 +151,7 @@ export function measureConsensus(
 }
 
 /** The end of the queue of borrowers, for each test set. */
-const lastBorrowings = new WeakMap<Examples, Promise<unknown>>()
+const queueTailByTestSet = new WeakMap<Examples, Promise<unknown>>()
 
 /**
  * Lends a temporary vector of zeros to `work`. Simulated workers evaluate at the same time, and a
@@ -152,10 +159,10 @@ const lastBorrowings = new WeakMap<Examples, Promise<unknown>>()
  * identifies the queue.
  */
 export function borrowVector<T>(
-  { runner, test }: VectorParts,
+  { runner, test: testSet }: VectorParts,
   work: (vector: Vector) => Promise<T>,
 ): Promise<T> {
-  const result = (lastBorrowings.get(test) ?? Promise.resolve()).then(async () => {
+  const result = (queueTailByTestSet.get(testSet) ?? Promise.resolve()).then(async () => {
     const vector = runner.space.zeros()
     try {
       return await work(vector)
@@ -163,6 +170,6 @@ export function borrowVector<T>(
       vector.dispose()
     }
   })
-  lastBorrowings.set(test, result.catch(logIgnored('run', 'an evaluation')))
+  queueTailByTestSet.set(testSet, result.catch(logIgnored('run', 'an evaluation')))
   return result
 }

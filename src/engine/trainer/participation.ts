@@ -23,12 +23,12 @@ export interface Participation {
  */
 export function findParticipation(
   config: ParticipationSettings,
-  { rank, size }: { rank: number; size: number },
+  { rank, size: workerCount }: { rank: number; size: number },
   step: number,
 ): Participation | undefined {
   if (config.participation === 1 || findPartnerKind(config) !== 'everybody') return undefined
-  const ranks = drawParticipants(config, size, Math.floor(step / stepsPerRound(config)))
-  return { share: ranks.length / size, includesThisWorker: ranks.includes(rank), ranks }
+  const ranks = drawParticipants(config, workerCount, Math.floor(step / stepsPerRound(config)))
+  return { share: ranks.length / workerCount, includesThisWorker: ranks.includes(rank), ranks }
 }
 
 /**
@@ -36,7 +36,7 @@ export function findParticipation(
  * them. A slower worker takes the first steps of the round, and is then idle. The time for a step
  * rises linearly from the fastest worker to the slowest, by the factor `speedRatio`. The order of
  * the workers is drawn from the seed.
- * @param worker its number, which stays the same when others leave
+ * @param workerNumber its number, which stays the same when others leave
  */
 export function countLocalSteps(
   {
@@ -45,16 +45,17 @@ export function countLocalSteps(
     seed,
     algorithm,
   }: Pick<RunConfig, 'speedRatio' | 'workers' | 'seed' | 'algorithm'>,
-  worker: number,
+  workerNumber: number,
 ): number {
-  const steps = stepsPerRound({ algorithm })
-  if (speedRatio === 1 || workers === 1) return steps
+  const stepsInRound = stepsPerRound({ algorithm })
+  if (speedRatio === 1 || workers === 1) return stepsInRound
   const speedRanks = shuffle(
     Array.from({ length: workers }, (_, position) => position),
     randomStream(seed, 'speeds'),
   )
-  const relativeStepTime = 1 + ((speedRatio - 1) * speedRanks[worker % workers]) / (workers - 1)
-  return Math.max(1, Math.floor(steps / relativeStepTime))
+  const relativeStepTime =
+    1 + ((speedRatio - 1) * speedRanks[workerNumber % workers]) / (workers - 1)
+  return Math.max(1, Math.floor(stepsInRound / relativeStepTime))
 }
 
 /**
@@ -63,31 +64,35 @@ export function countLocalSteps(
  */
 export function isIdleAt(
   config: RunConfig,
-  { worker, ...position }: { worker: number; rank: number; size: number },
+  { worker: workerNumber, ...position }: { worker: number; rank: number; size: number },
   step: number,
 ): boolean {
   const isOutOfTime =
-    config.speedRatio > 1 && step % stepsPerRound(config) >= countLocalSteps(config, worker)
+    config.speedRatio > 1 && step % stepsPerRound(config) >= countLocalSteps(config, workerNumber)
   if (isOutOfTime) return true
   const takesPart = findParticipation(config, position, step)?.includesThisWorker ?? true
   return !takesPart
 }
 
 /**
- * The share of a run's steps in which a worker computes a gradient, on average. In gossip, those
- * that skip a round train on alone; elsewhere they are idle.
+ * Returns the share of a run's steps in which a worker computes a gradient, on average. In gossip,
+ * a worker that skips a round trains on alone; with a global average, it is idle.
  */
-export function computeActiveShare(config: RunConfig, size: number, worker: number): number {
+export function computeActiveShare(
+  config: RunConfig,
+  workerCount: number,
+  workerNumber: number,
+): number {
   if (findPartnerKind(config) !== 'everybody') return 1
   return (
-    ((drawParticipants(config, size, 0).length / size) * countLocalSteps(config, worker)) /
+    ((drawParticipants(config, workerCount, 0).length / workerCount) *
+      countLocalSteps(config, workerNumber)) /
     stepsPerRound(config)
   )
 }
 
 /** How many workers compute gradients at a time, on average. */
-export const countActiveWorkers = (config: RunConfig, size: number): number =>
-  Array.from({ length: size }, (_, worker) => computeActiveShare(config, size, worker)).reduce(
-    (sum, share) => sum + share,
-    0,
-  )
+export const countActiveWorkers = (config: RunConfig, workerCount: number): number =>
+  Array.from({ length: workerCount }, (_, workerNumber) =>
+    computeActiveShare(config, workerCount, workerNumber),
+  ).reduce((sum, share) => sum + share, 0)

@@ -12,8 +12,8 @@ import type { MetricEvent } from './events.ts'
 
 export interface PrivacyBudget {
   /**
-   * the sum of 1 / (2 noise²) over all uses of an example, which adds up over runs
-   * (zero-concentrated DP)
+   * The cost in zero-concentrated DP: the sum of 1 / (2 noise²) over all uses of an example, where
+   * noise is the noise multiplier. It adds up over runs.
    */
   rho: number
   epsilon: number
@@ -45,12 +45,16 @@ export function computePrivacyBudget(
   isSimulated: boolean,
   events: readonly MetricEvent[],
 ): PrivacyBudget | null {
-  const { noise } = findDifferentialPrivacy(config) ?? {}
-  if (!noise) return null
+  const { noise: noiseMultiplier } = findDifferentialPrivacy(config) ?? {}
+  if (!noiseMultiplier) return null
+  // The parent is the trained model from which the run began.
   const parentBudget = parseProvenance(config.parent)?.privacy
-  const rho = (parentBudget?.rho ?? 0) + countMaxUses(events, config) / (2 * noise * noise)
+  const rho =
+    (parentBudget?.rho ?? 0) +
+    countMaxUses(events, config) / (2 * noiseMultiplier * noiseMultiplier)
   return {
     rho,
+    /** This rho equals that of 2 * rho releases with a noise multiplier of 1. */
     epsilon: computeEpsilon(2 * rho, 1),
     isPublic: hasPublicNoise(config, isSimulated) || Boolean(parentBudget?.isPublic),
   }

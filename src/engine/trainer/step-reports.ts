@@ -34,7 +34,10 @@ export function reportSteps({ losses, device }: TrainerParts): Promise<void> {
   return losses.report(maxPending)
 }
 
-/** Waits for the losses and sketches of all recorded steps, and reports them. */
+/**
+ * Waits for the losses and sketches (random projections of the worker's vectors) of all recorded
+ * steps, and reports them.
+ */
 export async function flushStepReports({ losses, device }: TrainerParts): Promise<void> {
   await losses.report()
   await device.current.sketcher?.flush()
@@ -42,11 +45,12 @@ export async function flushStepReports({ losses, device }: TrainerParts): Promis
 
 /**
  * Begins to read the model back from the device. The returned function waits for the copy, throws
- * if it has diverged, and otherwise keeps it in case the device is lost.
+ * if the model has diverged, and otherwise keeps the copy in case the device is lost.
  */
 export function beginSnapshot({ device, losses }: TrainerParts, step: number): () => Promise<void> {
   const pendingSnapshot = device.readSnapshot()
-  // If the device is lost, nobody may be waiting for it.
+  // If the device is lost, the snapshot may fail while nobody awaits it, which must not be an
+  // unhandled rejection.
   pendingSnapshot.catch(logIgnored('backend', 'reading a snapshot'))
   return async () => {
     const snapshot = await pendingSnapshot

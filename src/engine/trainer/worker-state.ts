@@ -14,8 +14,8 @@ export interface Snapshot {
 }
 
 /**
- * The time between two snapshots when no exchange reads the model back anyway. If the device is
- * lost, so are the steps since the last snapshot.
+ * The time between two snapshots, if no exchange with other workers copies the model from the
+ * device anyway. If the device is lost, so are the steps since the last snapshot.
  */
 export const SNAPSHOT_INTERVAL_MS = 1_000
 
@@ -23,29 +23,33 @@ export const SNAPSHOT_INTERVAL_MS = 1_000
 export interface PersonalState {
   /** the personal tensors and their optimizer; absent before the first step */
   memory?: SavedMemory
-  /** all of the model's state */
+  /** the model's whole state that is not trained: BatchNorm's statistics and whitening filters */
   state: Float32Array | null
 }
 
 /**
- * A worker between two rounds, with everything needed to continue here or elsewhere. This is plain
- * data.
+ * The state of a worker between two rounds, with everything needed to continue here or elsewhere.
+ * This is plain data.
  */
 export interface WorkerState {
   /** number of gradient steps so far */
   steps: number
+  /** what the algorithm keeps between steps, such as its momentum */
   algorithm: SavedMemory
   /** BatchNorm's statistics and whitening filters */
   modelState: Float32Array | null
   personal?: PersonalState
-  /** models of the last evaluation, for the drift; null before the first */
+  /**
+   * the models of the last evaluation, with which the next one measures client drift; null before
+   * the first evaluation
+   */
   evaluated: EvaluatedModels | null
   /**
    * the initial model of the run, with its tensors not yet sorted into groups; absent if it follows
    * from the settings
    */
   start?: Float32Array
-  /** null: at the beginning of the first epoch */
+  /** the position in the stream of batches; null at the beginning of the first epoch */
   batches: BatchPosition | null
   totals: Totals
   /**

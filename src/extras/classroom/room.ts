@@ -1,7 +1,7 @@
 /* The tabs of a room can share the runs of an assignment: each simulates another one. */
 
 import { z } from 'zod'
-import { type RoomExtra, shownLesson } from '../../cluster/index.ts'
+import { type RoomExtra, shownLessonSchema } from '../../cluster/index.ts'
 
 /**
  * What each tab announces: the index of the run that it simulates. Tabs of older releases omit it.
@@ -13,7 +13,7 @@ const aboutSchema = z.object({ row: z.int().min(0).nullable().default(null) })
  * Hosts of older releases omit it.
  */
 const planSchema = z.object({
-  sharedRows: shownLesson.pick({ id: true, code: true }).nullable().default(null),
+  sharedRows: shownLessonSchema.pick({ id: true, code: true }).nullable().default(null),
 })
 
 declare module '../../cluster/coordinator/plan.ts' {

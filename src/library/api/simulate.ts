@@ -17,8 +17,8 @@ import {
 } from '../../engine/index.ts'
 import {
   buildOwnExamples,
-  findLabelsInRun,
   listDistinctLabels,
+  listIndicesOfRunClasses,
   type OwnData,
   parseOwnData,
 } from '../../extras/own-data/library/data.ts'
@@ -197,7 +197,9 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): UserDa
     parts: parts.flatMap((part) => buildOwnExamples(part, config) ?? []),
     areShards,
     ...('labels' in firstPart &&
-      !areShards && { indices: Uint32Array.from(findLabelsInRun(firstPart.labels, config)) }),
+      !areShards && {
+        indices: Uint32Array.from(listIndicesOfRunClasses(firstPart.labels, config)),
+      }),
   })
   if (firstPart.modality !== 'tabular') {
     const labels = parts.flatMap((part) => ('labels' in part ? part.labels : []))

@@ -23,7 +23,7 @@ const toBytesColumn = (kind: PayloadKind) => `${kind}Bytes` as const
 
 /**
  * These columns keep their places, because programs may find them by position. Add new ones to
- * `trailingColumns`.
+ * `trailingColumns`. `view` is the stored name of the roster, the numbered list of the workers.
  */
 const leadingColumns = [
   'type',
@@ -97,7 +97,7 @@ const trailingColumns = [
   'effectiveClasses',
   'averagedAccuracyOnSample',
 ]
-const columns = [...new Set([...leadingColumns, ...eventFields])]
+const eventColumns = [...new Set([...leadingColumns, ...eventFields])]
   .filter((name) => ![...structuredFields, ...trailingColumns].includes(name))
   .concat(trailingColumns)
 
@@ -123,7 +123,7 @@ export function buildEventTable(events: MetricEvent[]): Table {
         ? { ...event, ...disagreementByStep.get(event.step) }
         : flattenEvent(event),
   )
-  return [columns, ...rows.map((row) => columns.map((column) => row[column]))]
+  return [eventColumns, ...rows.map((row) => eventColumns.map((column) => row[column]))]
 }
 
 function flattenEvent(event: MetricEvent): Record<string, unknown> {
@@ -200,13 +200,13 @@ export function buildWorkerTable(
       ...sharedColumns,
       ...workerColumns.map(({ name, rank }) => `${name} ${rank}`),
     ],
-    ...evaluations.map((workers) => {
-      const [firstResult] = workers.filter(Boolean)
+    ...evaluations.map((resultsByRank) => {
+      const [firstResult] = resultsByRank.filter(Boolean)
       return [
         firstResult.step,
         firstResult.epoch,
         ...sharedColumns.map((name) => firstResult[name]),
-        ...workerColumns.map(({ name, rank }) => workers[rank]?.[name]),
+        ...workerColumns.map(({ name, rank }) => resultsByRank[rank]?.[name]),
       ]
     }),
   ]

@@ -20,9 +20,9 @@ export const ICE_SERVER_SYNTAX = 'stun:host:port, or turn:user:password@host:por
  */
 export function parseIceServer(text: string): RTCIceServer | null {
   const stun = STUN_PATTERN.exec(text)?.groups
-  if (stun) return isPort(stun.port) ? { urls: stun.url } : null
+  if (stun) return isValidOrAbsentPort(stun.port) ? { urls: stun.url } : null
   const turn = TURN_PATTERN.exec(text)?.groups
-  if (!turn || !isPort(turn.port)) return null
+  if (!turn || !isValidOrAbsentPort(turn.port)) return null
   return {
     urls: `${turn.scheme}:${turn.place}`,
     username: turn.username,
@@ -30,7 +30,7 @@ export function parseIceServer(text: string): RTCIceServer | null {
   }
 }
 
-const isPort = (text: string | undefined) =>
+const isValidOrAbsentPort = (text: string | undefined) =>
   text === undefined || (Number(text) >= 1 && Number(text) <= 65_535)
 
 /** Passwords for the lab's relay are valid for a day. */

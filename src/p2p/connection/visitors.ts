@@ -28,7 +28,8 @@ export function isRoomCode(name: string, kind: keyof typeof roomCodeSyllables): 
 }
 
 /**
- * Returns whether a room is a browser's home. The lobby is the home of the server's own computer.
+ * Returns whether a room is a browser's home. `DEFAULT_ROOM`, the lobby, is the home of the
+ * server's own computer.
  */
 export const isHomeRoom = (name: string): boolean =>
   name === DEFAULT_ROOM || isRoomCode(name, 'home')

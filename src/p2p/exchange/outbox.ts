@@ -7,7 +7,7 @@ import type { PeerId, Transport } from '../wire/types.ts'
 
 /**
  * Encodes a worker's *frames* (its messages to other workers), and passes them to the transport. It
- * counts their bytes in the same way as the links do.
+ * counts their bytes in the same way as the WebRTC links between tabs do.
  */
 export class Outbox {
   readonly sent = zeroBytes()
@@ -31,10 +31,10 @@ export class Outbox {
       message,
       countChunkHeaderBytes(message.byteLength, this.chunkBytes),
     )
-    const byKind = countPayloadByKind(message)
+    const payloadByKind = countPayloadByKind(message)
     for (let i = 0; isCounted && i < recipients.length; i++) {
       addBytes(this.sent, byteCount)
-      addPayload(this.sentByKind, byKind)
+      addPayload(this.sentByKind, payloadByKind)
     }
     const sendStartMs = performance.now()
     this.writeMs += sendStartMs - writeStartMs
@@ -42,7 +42,10 @@ export class Outbox {
     this.sendMs += performance.now() - sendStartMs
   }
 
-  /** Counts a frame of dense float32 training vectors without writing it. */
+  /**
+   * Adds the bytes of a frame of dense float32 training vectors to the counts, without encoding or
+   * sending it.
+   */
   countDense(arrays: readonly FrameArray[]): void {
     const headerBytes = HEADER_BYTES + ENTRY_BYTES * arrays.length
     const payloadBytes = arrays.reduce(
@@ -71,19 +74,20 @@ export class Outbox {
   }
 
   /**
-   * Sends a frame to each rank; ranks with the same array object share one. It starts with the next
-   * rank and wraps around, so that the workers do not all send to the same receiver first.
+   * Sends a frame to each rank; ranks with the same array object share one frame. Sending starts
+   * with the rank after this worker's own and wraps around, so that the workers do not all send to
+   * the same receiver first.
    */
   sendEach(
     members: readonly PeerId[],
-    rank: number,
+    ownRank: number,
     arraysByRank: ReadonlyMap<number, FrameArray[]>,
-    createFrame: (arraysByRank: FrameArray[]) => Frame,
+    createFrame: (arrays: FrameArray[]) => Frame,
     isCounted: boolean,
   ): void {
     const size = members.length
     const ranks = [...arraysByRank.keys()].sort(
-      (a, b) => ((a - rank + size) % size) - ((b - rank + size) % size),
+      (a, b) => ((a - ownRank + size) % size) - ((b - ownRank + size) % size),
     )
     for (const frameArrays of new Set(arraysByRank.values())) {
       const recipients = ranks

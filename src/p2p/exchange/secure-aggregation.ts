@@ -48,9 +48,11 @@ export class SecureAggregation {
 
   /**
    * Returns the mean of each array over all workers, or over the ranks given. The arrays must be
-   * dense, or have the same blocks on all workers. With `server`, all parts are sent to rank 0.
-   * Otherwise the mean is computed in slices (slices.ts), because no worker can use a single part
-   * anyway.
+   * dense, or have the same blocks on all workers. If `aggregation` is `server`, all contributions
+   * are sent to rank 0. Otherwise each worker averages one slice (slices.ts), because no worker can
+   * use a single masked contribution anyway.
+   * @param isPublic whether all workers know the values anyway, so that fewer than three ranks may
+   * contribute
    */
   async average(
     round: Round,
@@ -123,13 +125,12 @@ async function agreeOnSecrets(round: Round): Promise<Secrets> {
     )
   const curve = { name: 'ECDH', namedCurve: 'P-256' }
   const ownKeyPair = await subtle.generateKey(curve, IS_EXTRACTABLE, ['deriveBits'])
+  // Frames carry arrays of floats, so each byte of the key is sent as one float.
   const publicKey = createDenseArray(
     'evaluation',
     Float32Array.from(new Uint8Array(await subtle.exportKey('raw', ownKeyPair.publicKey))),
   )
-  const partners = listGatherPartners(round.rank, round.size).sort(
-    (arrayIndex, b) => arrayIndex - b,
-  )
+  const partners = listGatherPartners(round.rank, round.size).sort((a, b) => a - b)
   const expect = [{ kind: 'evaluation', size: PUBLIC_KEY_BYTES, form: 'float32' }] as const
   const receivedFrames = await round.exchange({
     send: addressToEach(partners, [publicKey]),
@@ -225,7 +226,10 @@ function getMaskableValues(message: Message): Float32Array {
   )
 }
 
-/** Returns the values as words, or zeros for a worker that does not take part. */
+/**
+ * Returns the values in fixed point, split into 32-bit words, or zeros for a worker that does not
+ * take part.
+ */
 const encodeContribution = (values: Float32Array, takesPart: boolean): Uint32Array =>
   splitIntoWords(
     Float64Array.from(values, (value) =>

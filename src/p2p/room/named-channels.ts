@@ -153,16 +153,16 @@ export class NamedChannels {
   private receive(sender: PeerId, body: unknown): void {
     if ((body as { type?: unknown } | null)?.type !== 'channels') return
     const { room } = this
-    const { data } = messageSchema.safeParse(body)
-    if (!data) return room.banPeer(sender, 'it sent a message for a channel that makes no sense')
-    if (!room.isHost) return data.items.forEach((item) => this.deliver(item))
+    const { data: message } = messageSchema.safeParse(body)
+    if (!message) return room.banPeer(sender, 'it sent a message for a channel that makes no sense')
+    if (!room.isHost) return message.items.forEach((item) => this.deliver(item))
     const rateLimiter =
       this.rateLimiters.get(sender) ??
       new RateLimiter({ perSecond: 2 * BYTE_LIMITS.perSecond, burst: 2 * BYTE_LIMITS.burst })
     this.rateLimiters.set(sender, rateLimiter)
-    // Items in the name of other tabs are skipped and not punished, because a tab that was host a
-    // moment ago may still relay them.
-    for (const item of data.items.filter(({ from }) => from === sender)) {
+    // Items whose `from` names another tab are skipped, but the sender is not banned: it may have
+    // been host a moment ago, and still be relaying them.
+    for (const item of message.items.filter(({ from }) => from === sender)) {
       const bytes = countChargedBytes(item.value)
       if (bytes > MAX_CHANNEL_VALUE_BYTES || !rateLimiter.tryTake(bytes))
         return room.banPeer(sender, 'it sent too much through a channel')

@@ -74,15 +74,15 @@ export interface RoomOptions {
   maxDialing?: number
 }
 
-/** An open link, for the dashboard. */
+/** An open link (a WebRTC channel to one tab) with its byte counts, for the dashboard. */
 export interface RoomLink {
   peer: PeerId
   counts: LinkCounts
 }
 
 /**
- * An open link with the browser's own measurements, to check its counts. Null if the browser has
- * none.
+ * An open link with the browser's own measurements, against which the lab's counts can be checked.
+ * `measured` is null if the browser has none.
  */
 export interface MeasuredLink extends RoomLink {
   measured: ChannelMeasurement | null
@@ -97,6 +97,10 @@ export class Room {
   readonly selfId: PeerId
   private readonly links: Links
   private readonly membership: Membership
+  /**
+   * The id under which the room's host is found on the signaling server. It follows from the room's
+   * name and secret.
+   */
   private rendezvousId: PeerId
   /** Finds the room if its tabs write its name in another letter case. */
   private readonly spellingResolver: SpellingResolver
@@ -104,7 +108,7 @@ export class Room {
   private signalingState: RoomState['signaling'] = 'connecting'
   private readonly errors = new Map<string, string>()
   private tickedAtMs = Number.NEGATIVE_INFINITY
-  /** Null if nobody has asked for a snapshot since the last change. */
+  /** The cached result of `getState`; null if nobody has asked for it since the last change. */
   private state: RoomState | null = null
   /** Storage for the name that this tab was given, so that it keeps the name after a reload. */
   private readonly nameStore: { storage: TabStorage | undefined; key: string }
@@ -180,7 +184,8 @@ export class Room {
       signaling,
       room,
       secret,
-      // The two oldest tabs try too, because the host may run a release without this feature.
+      // Besides the host, the two oldest tabs try to hold the id by which other spellings find the
+      // room, because the host may run a release without this feature.
       shouldHoldId: () =>
         this.membership.phase === 'joined' &&
         (this.isHost || Object.keys(this.document.tabs).indexOf(this.selfId) < 2),
@@ -292,13 +297,13 @@ export class Room {
 
   // --- the partners in a run ---
 
-  /** Opens channels to these tabs and keeps them open. */
+  /** Opens links (WebRTC channels) to these tabs and keeps them open. */
   setPartners(partners: readonly PeerId[]): void {
     if (this.dialer.setPartners(partners)) this.state = null
     this.dialer.dialNeededPeers()
   }
 
-  /** Returns whether there is a channel to each of these tabs. This page itself is ignored. */
+  /** Returns whether there is a link to each of these tabs. This page itself is ignored. */
   isConnectedTo(peers: readonly PeerId[]): boolean {
     return peers.every((peer) => peer === this.selfId || this.links.has(peer))
   }

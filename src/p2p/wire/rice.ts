@@ -1,9 +1,9 @@
 /*
- * Ascending positions as Golomb-Rice coded gaps. A gap is a position's distance to the previous
- * one, minus one. Its upper part is written in unary, as that many ones and a zero; then follow its
- * `shift` lower bits. The lowest bits of a byte come first. Gaps between random positions have a
- * geometric distribution, for which this code is within a few hundredths of a bit of the shortest
- * possible.
+ * Encodes ascending positions as Golomb-Rice coded gaps. A gap is a position's distance to the
+ * previous one, minus one. First `gap >>> shift` is written in unary, as that many ones and a zero;
+ * then follow the gap's `shift` lower bits. The lowest bits of a byte come first. Gaps between
+ * random positions have a geometric distribution, for which this code is within a few hundredths of
+ * a bit of the shortest possible.
  */
 
 /** Upper limit for `shift`: a gap has fewer bits than this. */
@@ -19,6 +19,7 @@ export function chooseRiceCoding(positions: Uint32Array): RiceCoding {
   const count = positions.length
   if (count === 0) return { shift: 0, bytes: 0 }
   const meanGap = (positions[count - 1] + 1 - count) / count
+  // This is floor(log2(meanGap)), and at least 0.
   const estimatedShift = 31 - Math.clz32(Math.max(1, meanGap))
   let best: RiceCoding | null = null
   for (

@@ -64,12 +64,18 @@ export const LiveChart = memo(function LiveChart({
   const { metrics, revision } = useLiveMetrics(revisionSelectors[chart.redrawsOn])
   const run = useLab((state) => state.run)
   const config = run?.config
-  const parameters = run?.parameters ?? null
+  const parameterCount = run?.parameters ?? null
   const workerCount = run?.workers.length ?? 0
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const rows = useMemo(
-    () => chart.buildRows(metrics, axis, smoothing, config && { config, parameters, workerCount }),
-    [chart, metrics, axis, smoothing, revision, config, parameters, workerCount],
+    () =>
+      chart.buildRows(
+        metrics,
+        axis,
+        smoothing,
+        config && { config, parameters: parameterCount, workerCount },
+      ),
+    [chart, metrics, axis, smoothing, revision, config, parameterCount, workerCount],
   )
   const earlierLines = useMemo(
     () =>
@@ -88,7 +94,8 @@ export const LiveChart = memo(function LiveChart({
   const hasEndedEarly = run?.phase === 'stopped' || run?.phase === 'failed'
   const xEnd =
     !hasEndedEarly && (axis === 'steps' || axis === 'epochs') ? config?.[axis] : undefined
-  const incidents = useMemo(
+  // These marks show where workers left the run.
+  const departureMarks = useMemo(
     () =>
       (run ? listDepartures(run, metrics) : []).map(({ step, text }) => ({
         x: locateStep(metrics, axis, step),
@@ -98,11 +105,11 @@ export const LiveChart = memo(function LiveChart({
   )
   // A freeze is the step from which BatchNorm uses fixed statistics.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const freezes = useMemo(
+  const freezeMarks = useMemo(
     () => config && listFreezeMarks(chart, config, metrics, axis),
     [chart, config, metrics, axis, revision],
   )
-  const references = useMemo(() => config && chart.listReferences?.(config), [chart, config])
+  const referenceLines = useMemo(() => config && chart.listReferences?.(config), [chart, config])
   const emptyReason = useLab((state) => explainEmptyChart(chart, state))
   const isStale = useStaleSeconds() !== null
   const lastRow = rows.at(-1)
@@ -115,9 +122,9 @@ export const LiveChart = memo(function LiveChart({
       unit={unit}
       rows={rows}
       xEnd={xEnd}
-      incidents={incidents}
-      freezes={freezes}
-      references={references}
+      incidents={departureMarks}
+      freezes={freezeMarks}
+      references={referenceLines}
       lines={lines}
       earlierLines={earlierLines}
       xUnit={xUnit}

@@ -15,7 +15,7 @@ interface Props {
 /** Explains on demand why this tab does not train on the GPU, and what the user can switch on. */
 export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.gpu.why }: Props) {
   const [isOpen, setIsOpen] = useState(false)
-  const id = useId()
+  const advicePanelId = useId()
   const { userAgent, maxTouchPoints } = navigator
   const advice = getWebGpuAdvice({
     backend,
@@ -30,12 +30,12 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
       <UnstyledButton
         className="more"
         aria-expanded={isOpen}
-        aria-controls={id}
+        aria-controls={advicePanelId}
         onClick={() => setIsOpen(!isOpen)}
       >
         {label}
       </UnstyledButton>
-      <div id={id} hidden={!isOpen}>
+      <div id={advicePanelId} hidden={!isOpen}>
         <p>
           {advice.reason} {swarmTexts.gpu.meanwhile}
         </p>
@@ -52,15 +52,15 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
 
 /** Links to the HTTPS address of this server, which WebGPU requires, or says how to get one. */
 function HttpsAdvice() {
-  const { address, command } = useLab((state) => state.signaling)
-  const invitation = createInvitation(new URL(location.href), address)
+  const { address: serverAddress, command: startCommand } = useLab((state) => state.signaling)
+  const invitation = createInvitation(new URL(location.href), serverAddress)
   return invitation?.secure ? (
     <li>
       {swarmTexts.gpu.open} <a href={invitation.url.href}>{invitation.url.origin}</a>
     </li>
   ) : (
     <li>
-      {swarmTexts.gpu.serveHttps} <code>{command ?? 'node scripts/start.mjs'} --lan</code>
+      {swarmTexts.gpu.serveHttps} <code>{startCommand ?? 'node scripts/start.mjs'} --lan</code>
     </li>
   )
 }

@@ -50,26 +50,28 @@ interface RowProps {
 
 export function TabRow({ participant, run, metrics, waitingText, isDetailed }: RowProps) {
   const { rank, name, tab, lost, simulated } = participant
-  const formatRate = useThroughputFormatter()
-  const worker = rank === null || !run ? undefined : metrics.workers.get(rank)
+  const formatThroughput = useThroughputFormatter()
+  const workerMetrics = rank === null || !run ? undefined : metrics.workers.get(rank)
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
   const status = describeParticipant(participant, run, waitingText)
-  const refusal = rank === null || !run ? undefined : metrics.findLastRefusal(rank)
+  // The last time that another worker rejected a message of this one.
+  const lastRefusal = rank === null || !run ? undefined : metrics.findLastRefusal(rank)
   const imagesPerSecond =
-    worker && run && !lost
-      ? worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank))
+    workerMetrics && run && !lost
+      ? workerMetrics.measureImagesPerSecond(countImagesPerStep(run.config, workerMetrics.rank))
       : null
   // Simulated workers take turns on the same cores, which does not count as waiting.
-  const times = worker && !simulated && !lost ? averageStepTimes(worker, RECENT_STEP_COUNT) : null
+  const stepTimes =
+    workerMetrics && !simulated && !lost ? averageStepTimes(workerMetrics, RECENT_STEP_COUNT) : null
   const speedTexts = [
-    imagesPerSecond && formatRate(imagesPerSecond),
-    times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs),
+    imagesPerSecond && formatThroughput(imagesPerSecond),
+    stepTimes?.totalMs && swarmTexts.waits(stepTimes.parts.wait / stepTimes.totalMs),
   ].filter(Boolean)
   const progressTexts =
-    run && worker && isDetailed
-      ? [formatStep(run.config, worker.step), formatBytes(worker.sentBytes)]
+    run && workerMetrics && isDetailed
+      ? [formatStep(run.config, workerMetrics.step), formatBytes(workerMetrics.sentBytes)]
       : []
-  const shard =
+  const classCounts =
     rank === null || !run || usesClientSampling(run.config) ? undefined : run.shards?.[rank]
   let rankText = ''
   if (rank !== null && isDetailed) rankText = swarmTexts.rank(rank)
@@ -102,10 +104,10 @@ export function TabRow({ participant, run, metrics, waitingText, isDetailed }: R
         figures={speedTexts.join(' · ')}
       />
       {progressTexts.length > 0 && <p className="dim">{progressTexts.join(' · ')}</p>}
-      {run && shard && <MainClasses shard={shard} config={run.config} />}
-      {refusal && (
+      {run && classCounts && <MainClasses shard={classCounts} config={run.config} />}
+      {lastRefusal && (
         <p className="status lost">
-          {swarmTexts.refused.status(swarmTexts.refused.reasons[refusal.reason])}
+          {swarmTexts.refused.status(swarmTexts.refused.reasons[lastRefusal.reason])}
         </p>
       )}
       {tab?.backend && (
@@ -132,22 +134,22 @@ export function TabRow({ participant, run, metrics, waitingText, isDetailed }: R
 
 /** The most frequent classes of a worker's shard, with their shares. */
 const MainClasses = memo(function MainClasses({
-  shard,
+  shard: classCounts,
   config,
 }: {
   shard: number[]
   config: RunConfig
 }) {
-  const classNames = listClassNames(config, shard.length)
-  const shardSize = sum(shard)
-  const labels = [...shard.keys()]
-    .filter((label) => shard[label] > 0)
-    .sort((a, b) => shard[b] - shard[a])
+  const classNames = listClassNames(config, classCounts.length)
+  const shardSize = sum(classCounts)
+  const labels = [...classCounts.keys()]
+    .filter((label) => classCounts[label] > 0)
+    .sort((a, b) => classCounts[b] - classCounts[a])
   const text = labels
     .slice(0, MAX_LISTED_CLASSES)
     .map(
       (label) =>
-        `${isolateBidi(classNames[label] ?? '')} ${Math.round((100 * shard[label]) / shardSize)} %`,
+        `${isolateBidi(classNames[label] ?? '')} ${Math.round((100 * classCounts[label]) / shardSize)} %`,
     )
     .join(', ')
   return (

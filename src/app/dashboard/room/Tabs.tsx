@@ -33,11 +33,12 @@ import { memo, useEffect, useId, useRef, useState } from 'react'
 /** Says why this tab cannot enter the room. Renders nothing if there is no problem. */
 export function RoomProblem() {
   const message = useLab(({ room, connectivity }) => {
-    const finding = diagnoseConnection(connectivity.device)
-    const { diagnosis, remedy } = reachTexts.findings[finding]
+    const connectionFinding = diagnoseConnection(connectivity.device)
+    const { diagnosis, remedy } = reachTexts.findings[connectionFinding]
+    // `keeps-apart` means that the browser has no WebRTC.
     const isCauseKnown =
-      finding === 'local-network-denied' ||
-      finding === 'keeps-apart' ||
+      connectionFinding === 'local-network-denied' ||
+      connectionFinding === 'keeps-apart' ||
       isExcludedByBeingOffline(connectivity.device)
     return isCauseKnown ? `${diagnosis} ${remedy}` : room.message
   })
@@ -150,7 +151,7 @@ const FaultInjection = memo(function FaultInjection() {
   const { injectFaults } = useActions()
   const faults = useLab((state) => state.faults)
   const [isOpen, setIsOpen] = useState(false)
-  const id = useId()
+  const controlsPanelId = useId()
   const controlsPanel = useRef<HTMLDivElement>(null)
   // The button is at the end of a column, so what it opens would be below the edge of the window.
   useEffect(() => {
@@ -162,13 +163,19 @@ const FaultInjection = memo(function FaultInjection() {
       <UnstyledButton
         className="more"
         aria-expanded={isOpen}
-        aria-controls={id}
+        aria-controls={controlsPanelId}
         onClick={() => setIsOpen(!isOpen)}
       >
         {swarmTexts.faults.title}
       </UnstyledButton>
       {hasFaults && <p className="status waiting">{swarmTexts.faults.on}</p>}
-      <Stack ref={controlsPanel} id={id} display={isOpen ? undefined : 'none'} gap={6} mt={4}>
+      <Stack
+        ref={controlsPanel}
+        id={controlsPanelId}
+        display={isOpen ? undefined : 'none'}
+        gap={6}
+        mt={4}
+      >
         <p className="dim">{swarmTexts.faults.help}</p>
         <NativeSelect
           label={swarmTexts.faults.slow}

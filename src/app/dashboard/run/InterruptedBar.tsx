@@ -20,8 +20,8 @@ import { listFreeTabs } from '../../record/cluster-view.ts'
 import { useExpectedAction } from './use-expected-action.ts'
 
 /**
- * The element is always rendered, because screen readers announce only changes inside an existing
- * one.
+ * Always renders its status element, because screen readers announce only changes inside an
+ * existing one.
  */
 export function InterruptedBar() {
   const interruptedRun = useInterruptedRun((state) => state.interrupted)
@@ -37,16 +37,16 @@ function ContinueOffer({ interruptedRun }: { interruptedRun: InterruptedRun }) {
   const { continueRun } = useActions()
   const { run, step, wasInTabs } = interruptedRun
   const texts = pastRunTexts.interrupted
-  const tabCount = useLab(({ room }) => listFreeTabs(room).length)
+  const freeTabCount = useLab(({ room }) => listFreeTabs(room).length)
   const isInRoom = useLab(({ room }) => hasWebRtc && room.phase === 'open')
-  const missingTabCount = run.config.workers - tabCount
+  const missingTabCount = run.config.workers - freeTabCount
   const canContinueInTabs = wasInTabs && missingTabCount === 0
   const canOpenTabs = wasInTabs && missingTabCount > 0 && isInRoom
   const primaryVariant = useExpectedAction() === 'continue' ? 'filled' : 'default'
-  const bar = useRef<HTMLElement>(null)
+  const barRef = useRef<HTMLElement>(null)
   // When this bar disappears with the focus in it, move the focus to the selected tab of the views.
   useLayoutEffect(() => {
-    const barElement = bar.current
+    const barElement = barRef.current
     return () => {
       if (barElement?.contains(document.activeElement))
         document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
@@ -57,10 +57,10 @@ function ContinueOffer({ interruptedRun }: { interruptedRun: InterruptedRun }) {
     addToLog('info', texts.discarded(run.name))
   }
   return (
-    <section ref={bar} className="replay-bar" aria-label={texts.title}>
+    <section ref={barRef} className="replay-bar" aria-label={texts.title}>
       <p className="replay-title">
         {texts.text(run.name, formatStep(run.config, step), run.config.steps)}
-        {wasInTabs && !canContinueInTabs && ` ${texts.needsTabs(run.config.workers, tabCount)}`}
+        {wasInTabs && !canContinueInTabs && ` ${texts.needsTabs(run.config.workers, freeTabCount)}`}
         {canOpenTabs && missingTabCount > 1 && ` ${texts.oneTabPerClick}`}
       </p>
       <div className="replay-buttons">

@@ -73,6 +73,7 @@ function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimula
     isSimulated,
     waitsForInteraction,
   )
+  // Until this device's speed has been measured, `pace` is a status such as 'measuring'.
   const measuredPace = typeof pace === 'object' ? pace : null
   const durationText = measuredPace
     ? texts.takes(
@@ -83,15 +84,16 @@ function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimula
     : pace === 'measuring' && texts.measuring
   const trafficWarning =
     measuredPace && describeTrafficCost(config, measuredPace.exchangeSecondsPerStep)
+  // If WebRTC limits the speed, the form suggests setting `links` to `direct`.
   const offersDirectLinks = measuredPace && !trafficWarning && isPacedByWebRtc(measuredPace)
-  const container = useRef<HTMLDivElement>(null)
+  const containerRef = useRef<HTMLDivElement>(null)
   const applySuggestion = (field: string, value: string) => {
     // The pressed button is about to disappear, so move the focus to the container.
-    container.current?.focus()
+    containerRef.current?.focus()
     setField(field, value)
   }
   return (
-    <div ref={container} tabIndex={-1} className="wide" aria-live="polite">
+    <div ref={containerRef} tabIndex={-1} className="wide" aria-live="polite">
       <p className="small dim run-duration">{durationText}</p>
       {trafficWarning && (
         <p className="note warn">

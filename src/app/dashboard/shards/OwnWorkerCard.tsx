@@ -19,27 +19,27 @@ import { Samples, useOwnSamples } from './Samples.tsx'
 
 const { own: texts } = shardTexts
 
-const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
+const selectEvaluationCount = ({ evaluationCount }: MetricsStore) => evaluationCount
 
 export function OwnWorkerCard() {
   const run = useLab((state) => state.run)
   const ownTabId = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.id)
-  const { metrics } = useLiveMetrics(countEvaluations)
+  const { metrics } = useLiveMetrics(selectEvaluationCount)
   // Runs on text need no such card, because their list of authors has room for all workers.
   const needsCard =
     run && run.workers.length > MAX_COLUMNS_WITH_NUMBERS && getTask(run.config) === 'classification'
   const shownRun = needsCard ? run : null
-  const samples = useOwnSamples(run?.id, shownRun && pickPartitionSettings(shownRun.config))
+  const sampleUrls = useOwnSamples(run?.id, shownRun && pickPartitionSettings(shownRun.config))
   const rank = shownRun ? shownRun.workers.findIndex(({ id }) => id === ownTabId) : -1
-  const shard = shownRun?.shards?.[rank]
-  if (!shownRun || !shard) return null
+  const classCounts = shownRun?.shards?.[rank]
+  if (!shownRun || !classCounts) return null
   const classAccuracies = findLatestClassAccuracies(metrics)
   // The first row has the counts, with sample images. The others have accuracies, once there are any.
   const rows = [
     {
       name: texts.counts,
-      values: shard.map((count) => count / Math.max(1, ...shard)),
-      text: (label: number) => formatCount(shard[label]),
+      values: classCounts.map((count) => count / Math.max(1, ...classCounts)),
+      text: (label: number) => formatCount(classCounts[label]),
     },
     {
       name: texts.local,
@@ -47,7 +47,7 @@ export function OwnWorkerCard() {
     },
     { name: texts.averaged, values: classAccuracies?.averaged ?? null },
   ].filter(({ values }) => values !== null)
-  const columns = listClassNames(shownRun.config, shard.length).map((name, label): Column => {
+  const columns = listClassNames(shownRun.config, classCounts.length).map((name, label): Column => {
     const formatCell = (row: number) =>
       rows[row].text?.(label) ?? `${Math.round(100 * (rows[row].values?.[label] ?? 0))} %`
     return {
@@ -62,7 +62,12 @@ export function OwnWorkerCard() {
       title: (row) => `${rows[row].name}, ${name}: ${formatCell(row)}`,
       picture: (row) =>
         row === 0 && (
-          <Samples urls={samples} rank={rank} label={label} share={rows[0].values?.[label] ?? 0} />
+          <Samples
+            urls={sampleUrls}
+            rank={rank}
+            label={label}
+            share={rows[0].values?.[label] ?? 0}
+          />
         ),
     }
   })

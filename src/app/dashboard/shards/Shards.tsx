@@ -33,12 +33,15 @@ import { useEffect, useState } from 'react'
 /** With more classes than this, there is no room for images. */
 const MAX_CLASSES_WITH_IMAGES = 12
 /** With more workers than this, the table abbreviates their names. */
-const MAX_FULL_NAMES = 4
+const MAX_WORKERS_WITH_FULL_NAMES = 4
 
 /** Only an evaluation changes the accuracies. */
-const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
+const selectEvaluationCount = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/** Optional extras can replace the card through the slot 'shards'. */
+/**
+ * Optional features (extras) can replace the card through the slot 'shards'. In this file,
+ * `shards[rank][class]` is a number of examples.
+ */
 export function Shards() {
   const shardView = useShardView()
   const formDataset = useLab(({ draft }) => resolveDraftConfig(draft).dataset)
@@ -66,11 +69,11 @@ function ShardsCard({
   shardView: ShardView
   formDataset: ReturnType<typeof resolveDraftConfig>['dataset']
 }) {
-  const { metrics } = useLiveMetrics(countEvaluations)
+  const { metrics } = useLiveMetrics(selectEvaluationCount)
   const [tableMode, setTableMode] = useState<keyof typeof texts.choices>('accuracies')
   const { shards, run, config, problem, setAlpha } = shardView
   const isTextRunShown = useLab(isShowingTextRun)
-  const hasText = config ? isText(config.dataset) : isTextRunShown
+  const isTextData = config ? isText(config.dataset) : isTextRunShown
   const { title, help, perWorker, wholeOwners, empty, emptyAfterEnd, accuracyUnit } = getShardTexts(
     config ?? { dataset: formDataset },
   )
@@ -113,8 +116,8 @@ function ShardsCard({
   const classAccuracies =
     run && getTask(config) === 'classification' ? findLatestClassAccuracies(metrics) : null
   const shownAccuracies = tableMode === 'accuracies' ? classAccuracies : null
-  const classes = listClassNames(config, shards[0].length)
-  const facts = shownAccuracies
+  const classNames = listClassNames(config, shards[0].length)
+  const subtitleParts = shownAccuracies
     ? [accuracyUnit(formatStep(config, shownAccuracies.step))]
     : [perWorker(...findSizeRange(shards)), config.partition === 'owners' && wholeOwners]
   return (
@@ -123,7 +126,7 @@ function ShardsCard({
       title={shownAccuracies ? texts.accuracyTitle : title}
       unit={
         <>
-          {nextRunTag} {facts.filter(Boolean).join(' · ')}
+          {nextRunTag} {subtitleParts.filter(Boolean).join(' · ')}
         </>
       }
       help={help}
@@ -138,13 +141,13 @@ function ShardsCard({
         )
       }
     >
-      {hasText ? (
-        <TextShards shardView={shardView} shards={shards} authors={classes} />
+      {isTextData ? (
+        <TextShards shardView={shardView} shards={shards} authors={classNames} />
       ) : (
         <ShardTable
           shardView={shardView}
           shards={shards}
-          classes={classes}
+          classes={classNames}
           classAccuracies={shownAccuracies}
         />
       )}
@@ -167,10 +170,10 @@ interface ShardTableProps {
   classAccuracies: ReturnType<typeof findLatestClassAccuracies>
 }
 
-function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableProps) {
+function ShardTable({ shardView, shards, classes: classNames, classAccuracies }: ShardTableProps) {
   const showsNumbers = shards.length <= MAX_COLUMNS_WITH_NUMBERS
-  const showsImages = showsNumbers && classes.length <= MAX_CLASSES_WITH_IMAGES
-  const samples = useSamples(shardView, showsImages)
+  const showsImages = showsNumbers && classNames.length <= MAX_CLASSES_WITH_IMAGES
+  const sampleUrls = useSamples(shardView, showsImages)
   const maxCount = Math.max(1, ...shards.flat())
   const columns = shards.map((shard, rank): Column => {
     const workerName = shardView.workerNames[rank] ?? pageTexts.worker(rank)
@@ -182,7 +185,7 @@ function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableP
           rank={rank}
           name={workerName}
           isSelf={rank === shardView.ownRank}
-          isAbbreviated={shards.length > MAX_FULL_NAMES}
+          isAbbreviated={shards.length > MAX_WORKERS_WITH_FULL_NAMES}
         />
       ) : (
         <span
@@ -194,7 +197,7 @@ function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableP
         </span>
       ),
       fractions: classAccuracies
-        ? (accuracies ?? classes.map(() => 0))
+        ? (accuracies ?? classNames.map(() => 0))
         : shard.map((count) => count / maxCount),
       text: (label) => {
         if (!classAccuracies) return formatCount(shard[label])
@@ -202,12 +205,12 @@ function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableP
       },
       title: (label) =>
         [
-          texts.cell(classes[label], shard[label], workerName),
+          texts.cell(classNames[label], shard[label], workerName),
           ...(accuracies ? [texts.accuracyCell(formatPercent(accuracies[label]), workerName)] : []),
         ].join('. '),
       picture: showsImages
         ? (label) => (
-            <Samples urls={samples} rank={rank} label={label} share={shard[label] / maxCount} />
+            <Samples urls={sampleUrls} rank={rank} label={label} share={shard[label] / maxCount} />
           )
         : undefined,
     }
@@ -221,13 +224,13 @@ function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableP
       fractions: averagedAccuracies,
       text: (label) => formatPercentNumber(averagedAccuracies[label]),
       title: (label) =>
-        `${classes[label]}: ${texts.accuracyCell(formatPercent(averagedAccuracies[label]), texts.averaged)}`,
+        `${classNames[label]}: ${texts.accuracyCell(formatPercent(averagedAccuracies[label]), texts.averaged)}`,
     })
   return (
     <HeatTable
       label={classAccuracies ? texts.accuracyLabel : texts.label}
       rowsHeading="class"
-      rows={classes}
+      rows={classNames}
       showsNumbers={showsNumbers}
       columns={columns}
     />

@@ -20,15 +20,15 @@ import { updateRuleTexts } from './texts.ts'
 export const setRule = (rule: string): void =>
   setDraft({ ...useLab.getState().draft, 'algorithm.id': 'own-rule', 'algorithm.rule': rule })
 
-export function RuleEditor({ label, text }: { label: string; text: string }) {
-  const parseResult = compileRule(text)
+export function RuleEditor({ label, text: ruleText }: { label: string; text: string }) {
+  const parseResult = compileRule(ruleText)
   const problems = 'problems' in parseResult ? parseResult.problems : []
   // A constant keeps its input field while the user has emptied it for a moment.
-  const shownNames = useRef(new Set<string>())
-  const constants = listRuleNumbers(text).filter(
-    ({ name, typed: typedValue }) => typedValue !== '' || shownNames.current.has(name),
+  const shownConstantNames = useRef(new Set<string>())
+  const constants = listRuleNumbers(ruleText).filter(
+    ({ name, typed: typedValue }) => typedValue !== '' || shownConstantNames.current.has(name),
   )
-  shownNames.current = new Set(constants.map(({ name }) => name))
+  shownConstantNames.current = new Set(constants.map(({ name }) => name))
   return (
     <div className="rule-editor">
       <Textarea
@@ -42,7 +42,7 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
         spellCheck={false}
         autoCapitalize="none"
         autoComplete="off"
-        value={text}
+        value={ruleText}
         error={
           problems.length > 0 &&
           problems.map(({ line, message }) => (
@@ -60,7 +60,7 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
             inputMode="decimal"
             autoComplete="off"
             value={typedValue}
-            onChange={(event) => setRule(setRuleNumber(text, name, event.currentTarget.value))}
+            onChange={(event) => setRule(setRuleNumber(ruleText, name, event.currentTarget.value))}
           />
         ))}
         <TextInput
@@ -68,8 +68,8 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
           label={updateRuleTexts.ruleName}
           maxLength={60}
           autoComplete="off"
-          value={readRuleName(text)}
-          onChange={(event) => setRule(setRuleName(text, event.currentTarget.value))}
+          value={readRuleName(ruleText)}
+          onChange={(event) => setRule(setRuleName(ruleText, event.currentTarget.value))}
         />
       </Group>
     </div>

@@ -18,20 +18,20 @@ import {
   type Vector,
 } from '../../../engine/index.ts'
 
-type Rows = number[][]
+type Matrix = number[][]
 /** Computes each worker's result of an exchange from the vectors of all workers. */
-type Combine = (inputs: Rows[]) => Rows[]
+type CombineInputs = (inputs: Matrix[]) => Matrix[]
 /** Counts the numbers that all workers together send in an exchange. */
-type CountScalars = (inputs: Rows[]) => number
+type CountScalars = (inputs: Matrix[]) => number
 
 /** A small run of a rule. */
 export interface Trial {
   steps: number
-  problem: { curvature: Rows; minimizer: Rows }
+  problem: { curvature: Matrix; minimizer: Matrix }
   /** the initial model of all workers */
   initial: number[]
   /** mixing matrices, used in turn for the rounds of gossip */
-  matrices: Rows[]
+  matrices: Matrix[]
   /** learning rate of each step */
   learningRate: number[]
   weightDecay: number
@@ -39,11 +39,14 @@ export interface Trial {
   compress: (values: number[]) => number[]
 }
 
-/** The state after a step. `x` has the model of each worker as a row. */
+/** The state after a step. Row i of `x` is the model of worker i. */
 export interface TrialState {
   step: number
-  x: Rows
-  /** number of floats sent so far; one in a compressed vector counts twice, for its position */
+  x: Matrix
+  /**
+   * the number of floats sent so far; an entry of a compressed vector counts twice, because its
+   * position is sent too
+   */
   sentScalars: number
 }
 
@@ -94,7 +97,10 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
 class SimulatedNetwork {
   sentScalars = 0
   private round = 0
-  private readonly waitingWorkers = new Map<number, { rows: Rows; resolve: (rows: Rows) => void }>()
+  private readonly waitingWorkers = new Map<
+    number,
+    { rows: Matrix; resolve: (rows: Matrix) => void }
+  >()
 
   constructor(private readonly trial: Trial) {}
 
@@ -117,17 +123,17 @@ class SimulatedNetwork {
         return gradient as unknown as Vector
       },
       mix: (vectors) => {
-        const countScalars = (inputs: Rows[]) =>
+        const countScalars = (inputs: Matrix[]) =>
           this.listReceivers().flat().length * dimension * inputs[0].length
         return this.exchangeVectors(rank, vectors, this.gossip, countScalars)
       },
       average: (vectors) => {
         // A server receives every worker's vectors, and sends their mean once.
-        const countScalars = (inputs: Rows[]) => (workerCount + 1) * dimension * inputs[0].length
+        const countScalars = (inputs: Matrix[]) => (workerCount + 1) * dimension * inputs[0].length
         return this.exchangeVectors(rank, vectors, averageInputs, countScalars)
       },
       mixMessages: async (messages) => {
-        const countScalars = (inputs: Rows[]) =>
+        const countScalars = (inputs: Matrix[]) =>
           this.listReceivers().reduce(
             (sum, receivers, i) => sum + receivers.length * countSparseScalars(inputs[i]),
             0,
@@ -136,8 +142,8 @@ class SimulatedNetwork {
         return rows.map(toMessage)
       },
       averageMessage: async (message, options) => {
-        const combine = (inputs: Rows[]) => averageInputs(inputs, options?.overSenders)
-        const countScalars = (inputs: Rows[]) => {
+        const combine = (inputs: Matrix[]) => averageInputs(inputs, options?.overSenders)
+        const countScalars = (inputs: Matrix[]) => {
           const downlinkScalars = countSparseScalars(averageInputs(inputs)[0])
           return inputs.reduce((sum, rows) => sum + countSparseScalars(rows), downlinkScalars)
         }
@@ -152,7 +158,7 @@ class SimulatedNetwork {
   private async exchangeVectors(
     rank: number,
     vectorsByName: object,
-    combine: Combine,
+    combine: CombineInputs,
     countScalars: CountScalars,
   ): Promise<void> {
     const vectors = Object.values(vectorsByName) as Vector[]
@@ -163,7 +169,7 @@ class SimulatedNetwork {
   }
 
   /** Gossips with the mixing matrix of this round, and advances to the next round. */
-  private readonly gossip = (inputs: Rows[]): Rows[] => {
+  private readonly gossip = (inputs: Matrix[]): Matrix[] => {
     const W = this.getMixingMatrix()
     this.round++
     return inputs.map((rows, i) =>
@@ -173,7 +179,7 @@ class SimulatedNetwork {
     )
   }
 
-  private getMixingMatrix(): Rows {
+  private getMixingMatrix(): Matrix {
     const { matrices } = this.trial
     return matrices[this.round % matrices.length]
   }
@@ -187,10 +193,10 @@ class SimulatedNetwork {
   /** Waits until all workers have arrived, and resolves with this worker's part of the result. */
   private exchange(
     rank: number,
-    rows: Rows,
-    combine: Combine,
+    rows: Matrix,
+    combine: CombineInputs,
     countScalars: CountScalars,
-  ): Promise<Rows> {
+  ): Promise<Matrix> {
     return new Promise((resolve) => {
       this.waitingWorkers.set(rank, { rows, resolve })
       if (this.waitingWorkers.size < this.trial.problem.minimizer.length) return
@@ -213,7 +219,7 @@ class SimulatedNetwork {
  * Gives every worker the mean of all. With `overSenders`, each coordinate is averaged only over the
  * workers that have sent it.
  */
-const averageInputs = (inputs: Rows[], overSenders = false): Rows[] => {
+const averageInputs = (inputs: Matrix[], overSenders = false): Matrix[] => {
   const countContributors = (v: number, d: number) =>
     overSenders ? inputs.filter((rows) => rows[v][d] !== 0).length || 1 : inputs.length
   const mean = inputs[0].map((row, v) =>
@@ -223,7 +229,7 @@ const averageInputs = (inputs: Rows[], overSenders = false): Rows[] => {
 }
 
 /** Counts a value and an index for each entry that is not zero. */
-const countSparseScalars = (rows: Rows) => 2 * rows.flat().filter((value) => value !== 0).length
+const countSparseScalars = (rows: Matrix) => 2 * rows.flat().filter((value) => value !== 0).length
 
 /** Wraps values as a message, without rounding them to float32. */
 const toMessage = (values: number[]) =>

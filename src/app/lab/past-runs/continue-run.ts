@@ -22,13 +22,16 @@ import { pastRunTexts } from './texts.ts'
 
 export async function continueFromFile(file: File, launch: RunActions['launch']): Promise<void> {
   const { checkpoint, metrics } = await readRunFile(file)
-  const { config, workers } = checkpoint
+  const { config, workers: workerStates } = checkpoint
   const simulated = checkpoint.simulated || useLab.getState().simulated
   const earlierEvents = metrics.events()
-  await launch({ config, simulated, kind: 'continued', savedWorkers: workers, earlierEvents })
+  await launch({ config, simulated, kind: 'continued', savedWorkers: workerStates, earlierEvents })
   leaveStartPage()
   showMetrics(metrics)
-  addToLog('info', pastRunTexts.checkpoint.opened(file.name, formatStep(config, workers[0].steps)))
+  addToLog(
+    'info',
+    pastRunTexts.checkpoint.opened(file.name, formatStep(config, workerStates[0].steps)),
+  )
 }
 
 /**
@@ -36,11 +39,11 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
  * page was closed.
  */
 export async function continueInterrupted(
-  interrupted: InterruptedRun,
+  interruptedRun: InterruptedRun,
   simulation: SimulatedRun,
   applyExtras: (request: LaunchRequest) => Promise<LaunchRequest>,
 ): Promise<void> {
-  const { run, step } = interrupted
+  const { run, step } = interruptedRun
   const { metrics, insight } = await loadRecording(run)
   const { userExamples } = await applyExtras({
     config: run.config,
@@ -55,8 +58,8 @@ export async function continueInterrupted(
     throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)
   }
   try {
-    if (interrupted.wasInTabs) await convertToSimulation(interrupted)
-    simulation.continue(interrupted, releaseLock, userExamples)
+    if (interruptedRun.wasInTabs) await convertToSimulation(interruptedRun)
+    simulation.continue(interruptedRun, releaseLock, userExamples)
   } catch (error) {
     releaseLock()
     throw error

@@ -10,7 +10,7 @@ import { useLab } from '../store.ts'
 import { rememberLock, updateLessonLock } from './lock.ts'
 
 /** Storage key of the name that the user gave this tab. The name lasts as long as the tab. */
-export const NAME_KEY = 'tabswarm-name'
+export const TAB_NAME_STORAGE_KEY = 'tabswarm-name'
 const MAX_NAME_LENGTH = 30
 
 export function createRoomActions({ room, coordinator }: Tab): RoomActions {
@@ -19,7 +19,7 @@ export function createRoomActions({ room, coordinator }: Tab): RoomActions {
       const wantedName = text.trim().slice(0, MAX_NAME_LENGTH)
       if (wantedName === '') return
       const name = makeNameUnique(wantedName)
-      tabStorage.setItem(NAME_KEY, name)
+      tabStorage.setItem(TAB_NAME_STORAGE_KEY, name)
       room.updateOwnTab({ name })
     },
     setLocked: (locked) =>

@@ -64,6 +64,7 @@ export function syncRunToStore(
     const run = reuseIfEqual(previousRun, updatedRun)
     if (run === previousRun) return
     if (run?.id !== previousRun?.id) {
+      // The previous run stays in the charts for comparison.
       if (run && previousRun) compareWithNext(previousRun, useLab.getState().metrics)
       useLab.setState({ metrics: new MetricsStore(), metricsVersion: 0 })
       if (isActive(run)) showScreenOfRun(run)
@@ -96,6 +97,7 @@ export function syncRunToStore(
     const isOwnTab = (id: string) => state.room.tabs.some((tab) => tab.self && tab.id === id)
     if (!run || run.workers.some(({ id }) => isOwnTab(id))) declinedRunId = null
     else if (isNewRun) {
+      // `keepsTo` names what the user is busy with, such as a kind of own data.
       const isDeclined = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset)
       declinedRunId = isDeclined ? run.id : null
     }

@@ -3,12 +3,12 @@ import { TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../../engine/index.
 import { createLazyConnection, withStorageTimeout } from '../../base/database.ts'
 import { getLockManager } from '../../base/locks.ts'
 
-const TABLE = 'tunings'
+const OBJECT_STORE_NAME = 'tunings'
 
-const getDatabase = createLazyConnection((terminated) =>
+const getDatabase = createLazyConnection((onTerminated) =>
   openDB('tabswarm-autotuning', 1, {
-    upgrade: (newDatabase) => void newDatabase.createObjectStore(TABLE),
-    terminated,
+    upgrade: (newDatabase) => void newDatabase.createObjectStore(OBJECT_STORE_NAME),
+    terminated: onTerminated,
   }),
 )
 
@@ -17,9 +17,12 @@ const getDatabase = createLazyConnection((terminated) =>
  * tunes, and the others read its result.
  */
 export const browserTunings: TuningStore = {
-  get: (key) => withStorageTimeout(getDatabase().then((connection) => connection.get(TABLE, key))),
+  get: (key) =>
+    withStorageTimeout(getDatabase().then((connection) => connection.get(OBJECT_STORE_NAME, key))),
   put: (key, tuning) =>
-    withStorageTimeout(getDatabase().then((connection) => connection.put(TABLE, tuning, key))),
+    withStorageTimeout(
+      getDatabase().then((connection) => connection.put(OBJECT_STORE_NAME, tuning, key)),
+    ),
   /**
    * Waits until no other tab is tuning, and resolves with the function that ends this tab's turn.
    */
@@ -50,11 +53,11 @@ export async function mergeTunings(
 ): Promise<Record<string, unknown>> {
   const connection = await getDatabase()
   for (const [key, tuning] of Object.entries(importedTunings))
-    if (getMeasuredAtMs(tuning) >= getMeasuredAtMs(await connection.get(TABLE, key)))
-      await connection.put(TABLE, tuning, key)
+    if (getMeasuredAtMs(tuning) >= getMeasuredAtMs(await connection.get(OBJECT_STORE_NAME, key)))
+      await connection.put(OBJECT_STORE_NAME, tuning, key)
   const [keys, tunings] = await Promise.all([
-    connection.getAllKeys(TABLE),
-    connection.getAll(TABLE),
+    connection.getAllKeys(OBJECT_STORE_NAME),
+    connection.getAll(OBJECT_STORE_NAME),
   ])
   return Object.fromEntries(keys.map((key, i) => [key, tunings[i]]))
 }

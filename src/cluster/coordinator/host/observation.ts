@@ -21,7 +21,7 @@ export interface Member {
   sentBytes?: SentSoFar
   /** The time since it last showed progress. */
   silenceMs: number
-  /** The same for all tabs of one browser; null for a worker without one. */
+  /** An id that all tabs of one browser share; null for a worker without a browser. */
   browser: string | null
 }
 
@@ -43,7 +43,9 @@ export interface Observation {
   candidates: readonly Candidate[]
   /** The name of the tab that is still sending the run's initial weights to the host. */
   weightsSenderName: string | null
-  /** Why that tab has gone before all weights had arrived, as a sentence. */
+  /**
+   * If the sender of the weights has gone before all of them had arrived, a sentence that says why.
+   */
   weightsSenderLoss: string | null
 }
 

@@ -52,6 +52,9 @@ export interface DrawSettings {
   heldOutImages: number
   workers: number
   clients: number
+  /**
+   * The number of clients that are asked for their loss, from which a round's clients are chosen.
+   */
   candidates: number
 }
 
@@ -65,7 +68,7 @@ export const needsBalancedGroups = (run: DrawSettings): boolean =>
   hasUnequalGroups(run.partition, run.clients || run.workers)
 
 /** The longest JSON in the setting `table`. It is enough for 1,000 columns with long names. */
-const MAX_LAYOUT_LENGTH = 300_000
+const MAX_TABLE_LAYOUT_LENGTH = 300_000
 
 export const dataSettings = {
   dataset: {
@@ -95,7 +98,7 @@ export const dataSettings = {
     label: 'Classes',
   },
   table: {
-    schema: z.string().max(MAX_LAYOUT_LENGTH).default(''),
+    schema: z.string().max(MAX_TABLE_LAYOUT_LENGTH).default(''),
     help: 'The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables',
   },
   pictureSize: {

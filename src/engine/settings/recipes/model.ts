@@ -214,7 +214,10 @@ const IMAGES_PER_EVALUATION = 1_600
 
 /**
  * Returns up to three layers of settings: the size and length of a run on all of CIFAR, the model's
- * recipe, and the learning rate of an algorithm that needs another one than momentum SGD.
+ * recipe, and the learning rate of an algorithm that needs another one than momentum SGD. A layer
+ * is a set of values, whose `origin` decides its priority. In the input, `choices` are the user's
+ * own values, `layerValues` those of the layers so far, and `run` the configuration that results
+ * from these.
  */
 export function suggestForModel(input: StageInput): StageLayers {
   const { run, layerValues, choices, versionRules } = input
@@ -230,20 +233,24 @@ export function suggestForModel(input: StageInput): StageLayers {
   const recipe = { ...modelRecipe.common, ...modelRecipe[getOptimizerFamily(run)], ...cifarTuning }
   // A named recipe also brings its model's recipe, which then overrides a configuration file.
   const hasNamedRecipe = (choices.recipe ?? 'usual') !== 'usual'
-  const above = hasNamedRecipe ? 'file' : undefined
+  const overriddenOrigin = hasNamedRecipe ? 'file' : undefined
 
   const layers: SettingsLayer[] = []
   if (isWholeCifar) {
     const values = getCifarRunSize(input, modelRecipe.onCifar ?? {}, recipe.batchSize)
     layers.push({ origin: 'dataset', values })
   }
-  layers.push({ origin: 'model', above, values: keepApplicableSettings(run, recipe, isWholeCifar) })
+  layers.push({
+    origin: 'model',
+    above: overriddenOrigin,
+    values: keepApplicableSettings(run, recipe, isWholeCifar),
+  })
   const algorithmRecipe = findAlgorithm(run.algorithm.id)?.recipe
   if (algorithmRecipe) {
     const scaledRate = recipe.learningRate && algorithmRecipe.rateFactor * recipe.learningRate
     const learningRate = cifarTuning.learningRate ?? scaledRate
     const values = { learningRate, schedule: algorithmRecipe.schedule }
-    layers.push({ origin: 'algorithm', above, values })
+    layers.push({ origin: 'algorithm', above: overriddenOrigin, values })
   }
   return layers
 }
@@ -251,7 +258,8 @@ export function suggestForModel(input: StageInput): StageLayers {
 function findModelRecipe({ run, choices }: StageInput): ModelRecipe | undefined {
   if (isImported(run)) return findImportedModelRecipe(run.layers)
   if (recipeByModel[run.model]) return recipeByModel[run.model]
-  const learnsFromPixels = !getModality(run).whyNot.pixelSettings
+  const unsupportedReasons = getModality(run).whyNot
+  const learnsFromPixels = !unsupportedReasons.pixelSettings
   return choices.recipe === 'fast' && learnsFromPixels ? fastRecipe : undefined
 }
 

@@ -15,13 +15,16 @@ export interface NamedRecipe {
   compression?: RunConfigInput
   /** The number of evaluations in a run, however long it is. */
   evaluationCount?: number
-  /** Applies if the run has the algorithm of `choices`, with any model. */
+  /** Settings that apply if the run has the algorithm that `choices` names, with any model. */
   forOwnAlgorithm?: RunConfigInput
   /** Applies only if the run has both the model and the algorithm of `choices`. */
   tuning?: RunConfigInput
   /** Overrides parts of `tuning` in a run of at most one epoch. */
   shortRunTuning?: RunConfigInput
-  /** By algorithm id, what applies to the model of `choices` with another algorithm. */
+  /**
+   * By algorithm id, the settings that apply if the run has the model that `choices` names, but
+   * another algorithm.
+   */
   tuningByAlgorithm?: Partial<Record<string, RunConfigInput>>
   /** Each of these settings is left out if it conflicts with the user's choices. */
   optionalSettings?: RunConfigInput
@@ -38,13 +41,13 @@ const sparseSignCompression = {
   aggregation: 'server',
   compressDownlink: true,
 } as const
-const signTuning = { algorithm: { id: 'd-muon', beta: 0.9 }, learningRate: 0.025 } as const
+const sparseSignTuning = { algorithm: { id: 'd-muon', beta: 0.9 }, learningRate: 0.025 } as const
 
 /**
  * The signs of a gradient's largest entries go to a parameter server, and those of the mean come
  * back.
  */
-export const slowNetworkSettings = { ...signTuning, ...sparseSignCompression }
+export const slowNetworkSettings = { ...sparseSignTuning, ...sparseSignCompression }
 
 const twoBitCompression = {
   compressUpdates: true,
@@ -76,7 +79,7 @@ export const namedRecipes = {
   demo: {
     ...resnetRecipeBase,
     title: 'Demo on built-in images',
-    help: 'the main job in about a minute, on built-in images, without a download',
+    help: 'ResNet20 on built-in images, in about a minute and without a download',
     choices: {
       ...nonIidCifarChoices,
       dataset: 'shapes10',
@@ -161,11 +164,11 @@ export const namedRecipes = {
       freezeBatchNorm: 0.65,
     },
     compression: sparseSignCompression,
-    tuning: signTuning,
+    tuning: sparseSignTuning,
     optionalSettings: { calibrationImages: 512, whitening: true },
   },
-  // This is the stored name of `linear-probe`. With the default data sizes, computing the
-  // embeddings would take a quarter of an hour.
+  // `photos` is the stored name of the recipe `linear-probe`. With the default data sizes,
+  // computing the embeddings would take a quarter of an hour.
   photos: {
     title: 'Linear probe',
     help: 'a linear head on a pretrained backbone, which starting from the backbone also chooses',

@@ -18,12 +18,12 @@ import { toDocumentedName } from '../paths.ts'
 import { findNamedRecipe, isRecipeTunedFor, isShortRun } from './named-stages.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
-const TUNED_WORKERS = 4
+const TUNED_WORKER_COUNT = 4
 /** A graph with a smaller spectral gap, such as a ring of eight, gets a warning. */
 const MIN_SPECTRAL_GAP = 0.25
 const MIN_BATCH_SIZE = 8
 /** A run with fewer steps than this cannot afford to lose any to a larger global batch. */
-const FEW_STEPS = 200
+const MIN_STEPS_FOR_BATCH_GROWTH = 200
 /**
  * A room with more workers than this is usually a classroom on one Wi-Fi, where each step takes
  * seconds, so a long run cannot afford more steps.
@@ -35,40 +35,48 @@ const MAX_WORKERS_OF_SMALL_ROOM = 16
  * nearby. More momentum averages over the steps that gossip needs to bring in the other batches.
  */
 const MUON_BETA = 0.9
-/** With that momentum and the same global batch, a lower learning rate is better. */
+/** With `MUON_BETA` and an unchanged global batch, a lower learning rate is better. */
 const LEARNING_RATE_FACTOR = 0.85
 
 /**
  * Returns the global batch size as a multiple of that of four workers. Workers send the same bytes
  * in every step, so in a long run, each further worker adds a sixth of a batch, which saves steps.
  */
-function findBatchGrowth(run: RunConfig, tunedBatch: number): number {
-  const tunedSteps = countRunSteps({ ...run, workers: TUNED_WORKERS, batchSize: tunedBatch })
-  if (run.epochs > 0 && tunedSteps < FEW_STEPS) return 1
-  return (TUNED_WORKERS + (run.workers - TUNED_WORKERS) / 6) / TUNED_WORKERS
+function findBatchGrowth(run: RunConfig, tunedBatchSize: number): number {
+  const tunedSteps = countRunSteps({
+    ...run,
+    workers: TUNED_WORKER_COUNT,
+    batchSize: tunedBatchSize,
+  })
+  if (run.epochs > 0 && tunedSteps < MIN_STEPS_FOR_BATCH_GROWTH) return 1
+  return (TUNED_WORKER_COUNT + (run.workers - TUNED_WORKER_COUNT) / 6) / TUNED_WORKER_COUNT
 }
 
 /** Returns each worker's part of the global batch, rounded to a multiple of four examples. */
-function divideGlobalBatch(tunedBatch: number, growth: number, workers: number): number {
-  const batch = (tunedBatch * TUNED_WORKERS * growth) / workers
-  return Math.min(tunedBatch, Math.max(MIN_BATCH_SIZE, 4 * Math.round(batch / 4)))
+function divideGlobalBatch(tunedBatchSize: number, growth: number, workers: number): number {
+  const batch = (tunedBatchSize * TUNED_WORKER_COUNT * growth) / workers
+  return Math.min(tunedBatchSize, Math.max(MIN_BATCH_SIZE, 4 * Math.round(batch / 4)))
 }
 
+/**
+ * Returns a layer of settings for more than four workers. Its `origin` decides its priority, unless
+ * `above` names an origin that it overrides.
+ */
 export function suggestForWorkerCount(input: StageInput): StageLayers {
   const { run, versionRules, getSuggestedConfig } = input
   const recipe = findNamedRecipe(input)
   const usesGtMuon = run.algorithm.id === 'gt-muon'
   const adaptsToWorkers = recipe.adaptsToWorkers || (isImported(run) && usesGtMuon)
-  if (!adaptsToWorkers || run.workers <= TUNED_WORKERS || usesClientSampling(run)) return []
+  if (!adaptsToWorkers || run.workers <= TUNED_WORKER_COUNT || usesClientSampling(run)) return []
 
-  const { batchSize: tunedBatch, learningRate: tunedRate } = getSuggestedConfig()
+  const { batchSize: tunedBatchSize, learningRate: tunedRate } = getSuggestedConfig()
   const canAffordSteps = run.workers <= MAX_WORKERS_OF_SMALL_ROOM || isShortRun(input)
   const keepsGlobalBatch =
     recipe.keepsGlobalBatch && isRecipeTunedFor(recipe, run) && canAffordSteps
-  const batchGrowth = keepsGlobalBatch ? 1 : findBatchGrowth(run, tunedBatch)
-  const batchSize = divideGlobalBatch(tunedBatch, batchGrowth, run.workers)
+  const batchGrowth = keepsGlobalBatch ? 1 : findBatchGrowth(run, tunedBatchSize)
+  const batchSize = divideGlobalBatch(tunedBatchSize, batchGrowth, run.workers)
   // This is the square-root scaling rule of adaptive optimizers.
-  const sqrtScaling = Math.sqrt((run.workers * batchSize) / (TUNED_WORKERS * tunedBatch))
+  const sqrtScaling = Math.sqrt((run.workers * batchSize) / (TUNED_WORKER_COUNT * tunedBatchSize))
   const learningRate = tunedRate * (keepsGlobalBatch ? LEARNING_RATE_FACTOR : sqrtScaling)
   const muonSettings = {
     'algorithm.beta': MUON_BETA,

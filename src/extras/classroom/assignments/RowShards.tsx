@@ -27,19 +27,23 @@ export function RowShards({
   )
 }
 
-function PartitionTable({ partition: { labels, config, shards } }: { partition: RowPartition }) {
-  const name = labels.join(', ')
-  const classes = listClassNames(config, shards[0].length)
+function PartitionTable({
+  partition: { labels: runLabels, config, shards },
+}: {
+  partition: RowPartition
+}) {
+  const name = runLabels.join(', ')
+  const classNames = listClassNames(config, shards[0].length)
   const largestCount = Math.max(1, ...shards.flat())
-  const columns = shards.map((shard, rank): Column => {
+  const columns = shards.map((classCounts, rank): Column => {
     const workerName = pageTexts.worker(rank)
     return {
       key: rank,
       header: <span title={workerName}>{rank}</span>,
-      fractions: shard.map((count) => count / largestCount),
-      text: (classIndex) => formatCount(shard[classIndex]),
+      fractions: classCounts.map((count) => count / largestCount),
+      text: (classIndex) => formatCount(classCounts[classIndex]),
       title: (classIndex) =>
-        `${workerName}, ${classes[classIndex]}: ${formatCount(shard[classIndex])}`,
+        `${workerName}, ${classNames[classIndex]}: ${formatCount(classCounts[classIndex])}`,
     }
   })
   return (
@@ -50,7 +54,7 @@ function PartitionTable({ partition: { labels, config, shards } }: { partition: 
       <HeatTable
         label={name}
         rowsHeading={handInTexts.shardsHead}
-        rows={classes}
+        rows={classNames}
         columns={columns}
         showsNumbers={shards.length <= MAX_COLUMNS_WITH_NUMBERS}
       />

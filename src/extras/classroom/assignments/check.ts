@@ -71,12 +71,13 @@ export const computeVerdicts = (
     const reference = chooseReference(teacherResults.get(row.key), results)
     return results.map((result) => {
       if (!result) return { kind: 'missing' }
+      // If a result differs, the verdict also says how many other students have the same one.
       const verdict = compareWithReference(result, reference)
       const fingerprint = fingerprintResult(result)
       const isIdentical = (other?: RowResult) => other && fingerprintResult(other) === fingerprint
-      const identicalCount = results.filter(isIdentical).length - 1
-      return verdict.kind === 'differs' && identicalCount > 0
-        ? { ...verdict, reason: verdict.reason + texts.likeOthers(identicalCount) }
+      const otherIdenticalCount = results.filter(isIdentical).length - 1
+      return verdict.kind === 'differs' && otherIdenticalCount > 0
+        ? { ...verdict, reason: verdict.reason + texts.likeOthers(otherIdenticalCount) }
         : verdict
     })
   })

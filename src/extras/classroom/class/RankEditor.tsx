@@ -19,7 +19,7 @@ export function RankEditor() {
   const room = useLab((state) => state.room)
   const [lastMovedId, setLastMovedId] = useState<string | null>(null)
   const tabs = [...room.tabs].sort((a, b) => a.place - b.place)
-  const ranks = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
+  const rankByTabId = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
   const assignment = readAssignment(tabs)
   const move = ({ id }: ShownTab, direction: -1 | 1) => {
     actions.changePlan({ assignment: moveInAssignment(assignment, id, direction) })
@@ -29,7 +29,7 @@ export function RankEditor() {
     actions.changePlan({ assignment: setParticipation(assignment, id, takesPart) })
     setLastMovedId(id)
   }
-  const lastTab = tabs.find(({ id }) => id === lastMovedId)
+  const lastMovedTab = tabs.find(({ id }) => id === lastMovedId)
   return (
     <section aria-label={classTexts.assign}>
       <p className="dim">{classTexts.assignHelp}</p>
@@ -38,7 +38,7 @@ export function RankEditor() {
           <RankRow
             key={tab.id}
             tab={tab}
-            rank={ranks.get(tab.id) ?? null}
+            rank={rankByTabId.get(tab.id) ?? null}
             isFirst={index === 0}
             isLast={index === tabs.length - 1}
             onMove={(direction) => move(tab, direction)}
@@ -53,7 +53,7 @@ export function RankEditor() {
         {classTexts.orderOfArrival}
       </Button>
       <p className="visually-hidden" role="status">
-        {lastTab && describeNewRank(lastTab, ranks.get(lastTab.id) ?? null)}
+        {lastMovedTab && describeNewRank(lastMovedTab, rankByTabId.get(lastMovedTab.id) ?? null)}
       </p>
     </section>
   )
@@ -73,7 +73,7 @@ interface RowProps {
 }
 
 function RankRow({
-  tab: { name, self, host, headless, sitsOut, busy },
+  tab: { name, self: isSelf, host: isHost, headless, sitsOut, busy },
   rank,
   isFirst,
   isLast,
@@ -100,10 +100,14 @@ function RankRow({
     </ActionIcon>
   )
   return (
-    <li className="assign-row" data-out={rank === null || undefined} data-self={self || undefined}>
+    <li
+      className="assign-row"
+      data-out={rank === null || undefined}
+      data-self={isSelf || undefined}
+    >
       <strong>{rank ?? '–'}</strong>
       <TabName name={name} />
-      <Tags flags={{ self, host, headless, busy }} />
+      <Tags flags={{ self: isSelf, host: isHost, headless, busy }} />
       <Checkbox
         size="xs"
         ml="auto"

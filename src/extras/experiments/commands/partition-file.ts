@@ -33,7 +33,7 @@ import {
 import { partitionExamples } from '../../own-data/pipeline/partition-examples.ts'
 
 /** The flags that locate a run's own images, which no file of the run records. */
-type DataFlags = { dataset?: string; owners?: string }
+type UserDataFlags = { dataset?: string; owners?: string }
 
 const MAX_CONFIG_BYTES = 1_000_000
 const createFieldError = (field: string, message: string) => new ConfigError([{ field, message }])
@@ -45,7 +45,7 @@ const createFieldError = (field: string, message: string) => new ConfigError([{ 
  */
 export async function exportPartitionJson(
   runFolder: string,
-  dataFlags: DataFlags,
+  dataFlags: UserDataFlags,
 ): Promise<string> {
   const configPath = path.join(runFolder, 'config.json')
   const storedConfig = await readTextFile(configPath, MAX_CONFIG_BYTES)
@@ -68,7 +68,7 @@ export async function exportPartitionJson(
 async function listDatasetShards(
   config: RunConfig,
   runFolder: string,
-  dataFlags: DataFlags,
+  dataFlags: UserDataFlags,
 ): Promise<number[][]> {
   refuseOwnersFlag(dataFlags)
   if ((dataFlags.dataset ?? config.dataset) !== config.dataset)
@@ -89,8 +89,8 @@ async function listDatasetShards(
 }
 
 /**
- * Warns if the local copy of a data set, to which the indices refer, has another order than the
- * official one or the run's.
+ * The exported indices refer to the local copy of a data set. Returns warnings if that copy has
+ * another order than the official one, or than the copy that the run used.
  */
 export async function listOrderWarnings(dataset: Dataset, runFolder: string): Promise<string[]> {
   const { name, title } = dataset.manifest
@@ -108,22 +108,22 @@ export async function listOrderWarnings(dataset: Dataset, runFolder: string): Pr
 async function listOwnImageShards(
   config: RunConfig,
   configPath: string,
-  dataFlags: DataFlags,
+  dataFlags: UserDataFlags,
 ): Promise<number[][]> {
   if (config.dataset !== 'own')
     throw createFieldError(
       '--partition',
       `got a run on own ${getDataNouns(config.dataset).data}; allowed: runs on a data set or on own images`,
     )
-  const files = await openFolderDataset({ ...dataFlags, config: configPath })
-  if (!files)
+  const userFiles = await openFolderDataset({ ...dataFlags, config: configPath })
+  if (!userFiles)
     throw createFieldError(
       '--dataset',
       `got ${quoteValue(dataFlags.dataset)}; allowed: folder:PATH, with the images of the run`,
     )
   // The partition does not depend on embeddings, so none are computed.
   const { getIndices, provenance } = partitionExamples(
-    await files.source.load({ ...config, startFrom: 'scratch' }),
+    await userFiles.source.load({ ...config, startFrom: 'scratch' }),
     config,
   )
   const modelPath = path.join(path.dirname(configPath), MODEL_FILE)

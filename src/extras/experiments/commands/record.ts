@@ -39,7 +39,8 @@ interface Flags {
 
 /**
  * The exit code for each outcome of a check. A record is "reproduced" if accuracy and bytes match,
- * but the hash cannot. Code 1 is taken: every command uses it for input that cannot be read or run.
+ * but the hash cannot match because the backend or the copy of the data set differs. Code 1 is
+ * taken: every command uses it for input that cannot be read or run.
  */
 const exitCodes = { holds: 0, fails: 2, reproduced: 3 } satisfies Record<Verdict['status'], number>
 
@@ -157,10 +158,10 @@ async function repeatRecord(
 }
 
 function hashRecordData({ config }: RunRecord): Promise<string | null> {
-  const line = createProgressLine(config.dataset)
+  const progressLine = createProgressLine(config.dataset)
   return hashDataset(config.dataset, (name) =>
     ensureDataset(name, {
-      onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
+      onProgress: ({ stage, fraction, detail }) => progressLine.update(stage, fraction, detail),
     }),
   )
 }

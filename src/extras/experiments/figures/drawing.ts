@@ -37,12 +37,12 @@ export const createLine = (color: string, width: number, ...points: Point[]): Sh
 
 export const createText = (
   text: string,
-  at: Point,
+  anchorPoint: Point,
   size: number,
   anchor: Anchor = 'middle',
 ): Shape => ({
   kind: 'text',
-  at,
+  at: anchorPoint,
   text,
   size,
   anchor,
@@ -74,12 +74,14 @@ ${shapes.map(renderShape).join('\n')}
 function renderShape(shape: Shape): string {
   switch (shape.kind) {
     case 'line': {
-      const dash = shape.dash ? ` stroke-dasharray="${shape.dash.join(' ')}"` : ''
-      return `<path d="${formatPath(shape.points)}" fill="none" stroke="${shape.color}" stroke-width="${shape.width}" stroke-linejoin="round"${dash}/>`
+      const dashAttribute = shape.dash ? ` stroke-dasharray="${shape.dash.join(' ')}"` : ''
+      return `<path d="${formatPath(shape.points)}" fill="none" stroke="${shape.color}" stroke-width="${shape.width}" stroke-linejoin="round"${dashAttribute}/>`
     }
     case 'area': {
-      const edge = shape.edge ? ` stroke="${shape.edge}" stroke-width="${EDGE_WIDTH}"` : ''
-      return `<path d="${formatPath(shape.points)}Z" fill="${shape.color}"${shape.opacity ? ` fill-opacity="${shape.opacity}"` : ''}${edge}/>`
+      const outlineAttributes = shape.edge
+        ? ` stroke="${shape.edge}" stroke-width="${EDGE_WIDTH}"`
+        : ''
+      return `<path d="${formatPath(shape.points)}Z" fill="${shape.color}"${shape.opacity ? ` fill-opacity="${shape.opacity}"` : ''}${outlineAttributes}/>`
     }
     case 'text': {
       const [x, y] = shape.at.map(roundLength)

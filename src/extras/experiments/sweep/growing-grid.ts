@@ -19,6 +19,8 @@ export function extendGrid(
   sortedRates: number[],
   planWithRate: (rate: number) => TuningCandidate | null,
 ): TuningCandidate {
+  // Links a candidate to a lazily planned one with the first of these rates, which in turn links to
+  // the next.
   const chainRates = (
     currentCandidate: TuningCandidate,
     [rate, ...remainingRates]: number[],
@@ -40,13 +42,16 @@ export function extendGrid(
  * If a candidate has the highest or lowest learning rate of the grid, returns the rates that
  * continue the grid, spaced like its last two.
  */
-function listRatesBeyond({ tuned }: TuningCandidate, sortedRates: number[]): number[] {
-  const rate = Number(tuned.learningRate)
+function listRatesBeyond(
+  { tuned: tunedSettings }: TuningCandidate,
+  sortedRates: number[],
+): number[] {
+  const rate = Number(tunedSettings.learningRate)
   const isLowest = rate === sortedRates[0]
   if (!isLowest && rate !== sortedRates.at(-1)) return []
-  const neighbor = sortedRates.at(isLowest ? 1 : -2)
-  if (!neighbor) return []
-  const factor = rate / neighbor
+  const adjacentRate = sortedRates.at(isLowest ? 1 : -2)
+  if (!adjacentRate) return []
+  const factor = rate / adjacentRate
   const rates = [rate * factor]
   while (rates.length < MAX_ADDED_RATES) rates.push(rates[rates.length - 1] * factor)
   return rates.map((value) => Number(value.toPrecision(3)))

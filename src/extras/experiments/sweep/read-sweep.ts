@@ -57,10 +57,10 @@ const toFieldName = (writtenName: string) =>
 const getTypedText = (node: unknown) =>
   isScalar(node) ? stripQuotes(String(node.source ?? node.value)) : ''
 const isField = (name: string) => isChoosablePath(toSettingPath(name)) || isRuleNumber(name)
-const isKnown = (name: string) => isField(name) || SECTION_NAMES.includes(name)
-const namesUserData = (typed: string) =>
+const isFieldOrSection = (name: string) => isField(name) || SECTION_NAMES.includes(name)
+const refersToUserData = (typed: string) =>
   Object.values(modalities).some(
-    ({ userData: user }) => typed === user.dataset || typed.startsWith(user.pathPrefix),
+    ({ userData }) => typed === userData.dataset || typed.startsWith(userData.pathPrefix),
   )
 const isTableFlag = (name: string) => tableFlagNames.some((word) => word === name)
 
@@ -174,10 +174,11 @@ class SweepReader {
     const dataset = pairs.find(
       ({ name, value }) =>
         name === 'dataset' &&
-        namesUserData(getTypedText(value)) &&
+        refersToUserData(getTypedText(value)) &&
         getTypedText(value).includes(':'),
     )
     if (!dataset) return { others: pairs }
+    // Unlike elsewhere in this file, `place` is here the path of the user's data.
     const [, prefix, place] = /^(.*?:)(.*)$/s.exec(getTypedText(dataset.value)) ?? []
     const flagPairs = pairs.filter(({ name }) => isTableFlag(name))
     const flagValues = flagPairs.map(({ name, value }) => [
@@ -196,11 +197,12 @@ class SweepReader {
     }
   }
 
+  /** Reads the section `defaults`, which is the version of the settings whose defaults apply. */
   private readDefaults(sections: ReadonlyMap<string, Node | null>): number | undefined {
     const node = sections.get('defaults')
     if (node === undefined) return undefined
-    const version = isScalar(node) ? Number(node.value) : 0
-    if (version >= 1 && isConfigVersion(version)) return version
+    const configVersion = isScalar(node) ? Number(node.value) : 0
+    if (configVersion >= 1 && isConfigVersion(configVersion)) return configVersion
     const place = node?.range ? `${this.locate(node.range[0])} defaults` : 'defaults'
     this.addIssue(
       place,
@@ -225,6 +227,7 @@ class SweepReader {
     return undefined
   }
 
+  /** Reads the section `controls`, which lists the ids of control runs. */
   private readControls(listNode?: Node | null): SweepFile['controls'] {
     if (!listNode) return []
     const nodes = isSeq(listNode) ? (listNode.items as Node[]) : [listNode]
@@ -293,7 +296,7 @@ class SweepReader {
       )
       return null
     }
-    if (name === 'dataset' && namesUserData(String(value?.value))) {
+    if (name === 'dataset' && refersToUserData(String(value?.value))) {
       this.addIssue(
         place,
         `got ${value?.value}; a sweep can have one source of your own, which base names: dataset: table:FILE, folder:PATH or texts:PATH`,
@@ -358,7 +361,7 @@ class SweepReader {
     const issueCountBefore = this.issues.length
     let start = 0
     for (const line of this.text.split('\n')) {
-      const advice = adviseYamlSyntax(line, isKnown)
+      const advice = adviseYamlSyntax(line, isFieldOrSection)
       if (advice) this.addIssue(this.locate(start + line.search(/\S/)), advice)
       start += line.length + 1
     }
@@ -370,6 +373,10 @@ class SweepReader {
     return node ? this.readPairs(node, section, 'fields of a run', `${section}.`, toFieldName) : []
   }
 
+  /**
+   * Reads the keys and values of a YAML mapping. If the node is no mapping, the issue is reported
+   * at `where`, and says what was `expected`. `prefix` precedes each key in its place.
+   */
   private readPairs(
     node: Node | null,
     where: string,
@@ -385,10 +392,10 @@ class SweepReader {
     const names = new Set<string>()
     const pairs: { name: string; place: string; value: Node | null }[] = []
     for (const { key, value } of node.items) {
-      const last = pairs.at(-1)
-      if (value === null && last && this.areJoined(last.value, key)) {
+      const previousPair = pairs.at(-1)
+      if (value === null && previousPair && this.areJoined(previousPair.value, key)) {
         // To YAML, `{ learningRate: 0,05 }` has a second key, 05. No setting is called so.
-        last.value = this.joinDecimal(last.value, key as Scalar)
+        previousPair.value = this.joinDecimal(previousPair.value, key as Scalar)
         continue
       }
       const start = (key as Node | null)?.range?.[0] ?? 0
@@ -397,7 +404,7 @@ class SweepReader {
         : this.quoteNode(key as Node)
       const name = toName(writtenName)
       const place = `${this.locate(start)} ${prefix}${truncateText(writtenName)}`
-      const advice = adviseYamlSyntax(name, isKnown)
+      const advice = adviseYamlSyntax(name, isFieldOrSection)
       if (advice) this.addIssue(this.locate(start), advice)
       else if (names.has(name)) this.addIssue(place, 'stands here twice; expected each name once')
       names.add(name)

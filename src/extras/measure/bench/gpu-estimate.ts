@@ -22,7 +22,10 @@ import {
 import { importOnnxFile } from '../../models/commands/read-onnx.ts'
 import { BenchError } from './hosts.ts'
 
-/** Describes a training step of `workers` simulated workers at once, each with `batch` examples. */
+/**
+ * Describes a training step of `workers` simulated workers at once, each with `batch` examples. On
+ * the GPU it is a series of dispatches, each of which runs one kernel.
+ */
 export interface StepSettings {
   backend: WgslName
   /** A model's name, or the path of an ONNX file. */
@@ -122,9 +125,16 @@ export function estimateStepOnGpu(
   dispatchWork: Omit<DispatchWork, 'flops'>[],
   shaders: ShaderCost[],
 ): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
-  const byKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
-  for (const { kernel, shader, threads, workgroup, loops: loopCounts, bytes } of dispatchWork) {
-    const { latency, interval } = shaders[shader]
+  const totalsByKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
+  for (const {
+    kernel,
+    shader: shaderIndex,
+    threads,
+    workgroup: workgroupSize,
+    loops: loopCounts,
+    bytes,
+  } of dispatchWork) {
+    const { latency, interval: cyclesBetweenWaves } = shaders[shaderIndex]
     // Corrects the compiler's statistics from its assumed iterations to the real ones.
     const loopFactor = loopCounts.reduce(
       (product, count, depth) =>
@@ -133,18 +143,19 @@ export function estimateStepOnGpu(
     )
     const cyclesPerUs = gpu.ghz * 1e3
     const latencyUs = (latency * loopFactor) / cyclesPerUs
-    const wavesPerUnit = Math.ceil(threads / workgroup / gpu.computeUnits) * (workgroup / WAVE_SIZE)
-    const computeUs = (wavesPerUnit * interval * loopFactor) / cyclesPerUs
+    const wavesPerUnit =
+      Math.ceil(threads / workgroupSize / gpu.computeUnits) * (workgroupSize / WAVE_SIZE)
+    const computeUs = (wavesPerUnit * cyclesBetweenWaves * loopFactor) / cyclesPerUs
     const bandwidthGBs = bytes / 2 ** 20 < gpu.cacheMiB ? gpu.cacheGBs : gpu.memoryGBs
     const memoryUs = bytes / (bandwidthGBs * 1e3)
-    const total = byKernel.get(kernel) ?? { kernel, dispatches: 0, ms: 0 }
-    byKernel.set(kernel, {
+    const total = totalsByKernel.get(kernel) ?? { kernel, dispatches: 0, ms: 0 }
+    totalsByKernel.set(kernel, {
       kernel,
       dispatches: total.dispatches + 1,
       ms: total.ms + (Math.max(latencyUs, computeUs, memoryUs) + DISPATCH_START_US) / 1e3,
     })
   }
-  const kernels = [...byKernel.values()].sort((a, b) => b.ms - a.ms)
+  const kernels = [...totalsByKernel.values()].sort((a, b) => b.ms - a.ms)
   return {
     ms: kernels.reduce((total, { ms }) => total + ms, 0),
     dispatches: dispatchWork.length,
@@ -165,9 +176,9 @@ export function compileStepShaders(
   vendor: Vendor,
   tiles: 'large' | 'small',
 ): string | null {
-  const node = nodeCompilingFor(vendor)
-  if (!node) return null
-  const [program, ...flags] = node.command
+  const compilingNode = nodeCompilingFor(vendor)
+  if (!compilingNode) return null
+  const [program, ...flags] = compilingNode.command
   const script = fileURLToPath(
     new URL('../../../../scripts/threads/compile-step.mjs', import.meta.url),
   )
@@ -175,7 +186,7 @@ export function compileStepShaders(
     program,
     [...flags, script, backend, model, String(batch), String(workers), tiles],
     {
-      env: { ...process.env, ...node.env },
+      env: { ...process.env, ...compilingNode.env },
       encoding: 'utf8',
       maxBuffer: 2 ** 28,
     },

@@ -18,7 +18,7 @@ import {
   topologyLabels,
 } from './scenes.ts'
 
-const choices: Record<string, string[]> = {
+const allowedValuesByField: Record<string, string[]> = {
   show: Object.keys(playgroundPresets),
   topology: Object.keys(topologyLabels),
   tracking: ['true', 'false'],
@@ -30,10 +30,12 @@ function parseField(field: keyof Scene, text: string): { value: unknown; message
     value: null,
     message: `got ${quoteValue(text)}; ${allowed}`,
   })
-  if (field in choices) {
-    if (!choices[field].includes(text)) return reject(describeAllowedNames(text, choices[field]))
+  if (field in allowedValuesByField) {
+    if (!allowedValuesByField[field].includes(text))
+      return reject(describeAllowedNames(text, allowedValuesByField[field]))
     return { value: field === 'tracking' ? text === 'true' : text }
   }
+  // The minima are four points, written as x1,y1,x2,y2 and so on.
   if (field === 'minima') {
     const coordinates = text.split(',').map((part, k) => {
       const extent = k % 2 ? PLANE_EXTENT.y : PLANE_EXTENT.x
@@ -68,6 +70,7 @@ export function parseScene(query: URLSearchParams): { scene: Scene; problems: Co
 
 /** Returns a query with the preset's name and the fields that differ from the preset. */
 export function toSceneQuery(scene: Scene): string {
+  // With `show: null`, the preset's name always counts as changed.
   const presetValues: Record<string, unknown> = { ...createPresetScene(scene.show), show: null }
   const changedFields = Object.entries(scene).filter(
     ([name, value]) => `${value}` !== `${presetValues[name]}`,

@@ -109,14 +109,14 @@ export const experimentFields = [
 ] as const satisfies (keyof Experiment)[]
 
 const MAX_K_VALUES = 4
-const RANGES = {
+const NUMBER_RANGES = {
   beta: { min: 0, below: 1 },
   learningRate: { above: 0, max: 1 },
   steps: { min: 10, max: 5_000, integer: true },
   seed: { min: 0, max: 2 ** 32 - 1, integer: true },
 } satisfies Partial<Record<keyof Experiment, NumberRange>>
 
-/** Returns the default text of each field. */
+/** Returns the default text of each field. The preset `plane` is the two-dimensional problem. */
 export function getDefaultExperimentTexts(preset: QuadraticPreset): Required<ExperimentText> {
   return {
     preset,
@@ -149,8 +149,8 @@ export function checkExperiment(
       })
     return value as T
   }
-  const readNumberField = (field: keyof typeof RANGES): number => {
-    const { value, message } = readNumberInRange(textsWithDefaults[field], RANGES[field])
+  const readNumberField = (field: keyof typeof NUMBER_RANGES): number => {
+    const { value, message } = readNumberInRange(textsWithDefaults[field], NUMBER_RANGES[field])
     if (value === null) issues.push({ field, message: message ?? '' })
     return value as number
   }
@@ -177,8 +177,11 @@ export function checkExperiment(
 
 /** Tells the user how an ambiguous number was read; null if it was not ambiguous. */
 export function explainAmbiguousNumber(field: keyof Experiment, text = ''): string | null {
-  if (!(field in RANGES)) return null
-  const { value, message } = readNumberInRange(text, RANGES[field as keyof typeof RANGES])
+  if (!(field in NUMBER_RANGES)) return null
+  const { value, message } = readNumberInRange(
+    text,
+    NUMBER_RANGES[field as keyof typeof NUMBER_RANGES],
+  )
   return value === null ? null : message
 }
 

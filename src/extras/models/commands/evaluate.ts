@@ -81,29 +81,34 @@ async function evaluateModel(trainedModel: TrainedModel, file: string, flags: Fl
       `${file} does not say where its test images are; expected a data set, or folder:PATH`,
     )
   const {
-    test,
+    test: testSet,
     names: testClassNames,
     notes,
   } = await loadTestSet(trainedModel, { ...flags, dataset })
   const { classNames } = trainedModel
-  const modelLabels = testClassNames.map((name) => classNames.indexOf(name))
+  const modelLabelByTestLabel = testClassNames.map((name) => classNames.indexOf(name))
   const confusion = classNames.map(() => classNames.map(() => 0))
-  const examples = test.labels.length
-  const valuesPerImage = test.images.length / examples
+  const exampleCount = testSet.labels.length
+  const valuesPerImage = testSet.images.length / exampleCount
   const progress = createProgressLine('evaluate')
-  for (let batchStart = 0; batchStart < examples; batchStart += BATCH_SIZE) {
-    progress.update('testing', batchStart / examples)
+  for (let batchStart = 0; batchStart < exampleCount; batchStart += BATCH_SIZE) {
+    progress.update('testing', batchStart / exampleCount)
     const batchScores = await classify(
       trainedModel,
-      test.images.subarray(batchStart * valuesPerImage, (batchStart + BATCH_SIZE) * valuesPerImage),
+      testSet.images.subarray(
+        batchStart * valuesPerImage,
+        (batchStart + BATCH_SIZE) * valuesPerImage,
+      ),
       loadBackbone,
     )
-    for (const [k, label] of test.labels.subarray(batchStart, batchStart + BATCH_SIZE).entries()) {
+    for (const [k, label] of testSet.labels
+      .subarray(batchStart, batchStart + BATCH_SIZE)
+      .entries()) {
       const scores = batchScores.subarray(k * classNames.length, (k + 1) * classNames.length)
-      confusion[modelLabels[label]][scores.indexOf(Math.max(...scores))]++
+      confusion[modelLabelByTestLabel[label]][scores.indexOf(Math.max(...scores))]++
     }
   }
-  progress.finish(`tested ${examples} images`)
+  progress.finish(`tested ${exampleCount} images`)
   const correctCount = sum(confusion.map((row, label) => row[label]))
   const classes = confusion.map((row, label) => {
     const support = sum(row)
@@ -116,13 +121,13 @@ async function evaluateModel(trainedModel: TrainedModel, file: string, flags: Fl
     }
   })
   const balancedAccuracy = computeMean(classes.flatMap(({ recall }) => recall ?? []))
-  const interval = computeWilsonInterval(correctCount, examples)
+  const interval = computeWilsonInterval(correctCount, exampleCount)
   return {
     schema: 'tabswarm/evaluation/1',
     model: file,
     dataset,
-    examples,
-    accuracy: correctCount / examples,
+    examples: exampleCount,
+    accuracy: correctCount / exampleCount,
     interval,
     balancedAccuracy,
     classes,
@@ -152,11 +157,11 @@ async function loadTestSet(
   }
   const { provenance = {} } = trainedModel
   const partition = provenance.split?.partition
-  const files = await openFolderDataset(
+  const userFiles = await openFolderDataset(
     { dataset, owners, partition },
     { parentModel: trainedModel },
   )
-  if (files) {
+  if (userFiles) {
     if (testImages)
       throw createFlagError(
         '--test-images',
@@ -165,13 +170,13 @@ async function loadTestSet(
     const baseConfig = parseRunConfig({
       ...backboneSettings,
       dataset: 'own',
-      classNames: files.derivedSettings.classNames,
+      classNames: userFiles.derivedSettings.classNames,
       ...(!needsBackbone && toOwnImageSettings(trainedModel)),
     })
     const config = { ...baseConfig, ...provenance.split }
     const testClassNames = checkClassNames(config.classNames)
-    const { test, trainedCount: excludedCount } = selectTestExamples(
-      await files.source.load(config),
+    const { test: testSet, trainedCount: excludedCount } = selectTestExamples(
+      await userFiles.source.load(config),
       provenance,
       config,
     )
@@ -180,9 +185,9 @@ async function loadTestSet(
         ? `This is the folder of the model’s own run, so only its test images count: ${excludedCount} others are left out.`
         : 'All images count as test images. If the model has learned from some of them, the result is too good.'
     return {
-      test: { ...test, images: test.embeddings ?? test.images },
+      test: { ...testSet, images: testSet.embeddings ?? testSet.images },
       names: testClassNames,
-      notes: [...files.source.notes, leakageNote],
+      notes: [...userFiles.source.notes, leakageNote],
     }
   }
   const { config: baseConfig } = await resolveFlags({
@@ -205,23 +210,23 @@ async function loadTestSet(
       ? shapes10
       : await ensureDataset(baseConfig.dataset, { onProgress })
   const config = { ...baseConfig, testImages: testImages ?? openedDataset.manifest.testRecords }
-  const test: Examples = await loadEvaluationSet(openedDataset, config)
-  if (!needsBackbone) return { test, names: testClassNames, notes: [] }
+  const testSet: Examples = await loadEvaluationSet(openedDataset, config)
+  if (!needsBackbone) return { test: testSet, names: testClassNames, notes: [] }
   const { embed, close } = openEmbedder(
     {},
     createLocalDataAccess({ showMessage: progress.print }),
-    test.labels.length,
+    testSet.labels.length,
   )
-  const images = await embed(test.images, openedDataset.manifest.imageShape, (fraction) =>
+  const images = await embed(testSet.images, openedDataset.manifest.imageShape, (fraction) =>
     onProgress({ stage: 'embedding', fraction }),
   ).finally(close)
-  return { test: { ...test, images }, names: testClassNames, notes: [] }
+  return { test: { ...testSet, images }, names: testClassNames, notes: [] }
 }
 
 function formatEvaluation({
   model,
   dataset,
-  examples,
+  examples: exampleCount,
   accuracy,
   interval,
   balancedAccuracy,
@@ -230,7 +235,7 @@ function formatEvaluation({
 }: Awaited<ReturnType<typeof evaluateModel>>): string {
   const formatPercent = (share: number | null) =>
     share === null ? '-' : `${(100 * share).toFixed(2)} %`
-  const matrix = alignColumns([
+  const confusionLines = alignColumns([
     ['', ...classes.map((_, label) => `${label}`)],
     ...confusion.map((row, label) => [
       `${truncateText(classes[label].name)} ${label}`,
@@ -238,7 +243,7 @@ function formatEvaluation({
     ]),
   ])
   return [
-    `${model} on ${examples.toLocaleString('en-US')} test images of ${dataset}`,
+    `${model} on ${exampleCount.toLocaleString('en-US')} test images of ${dataset}`,
     `accuracy ${formatPercent(accuracy)} (95 % Wilson interval: ${interval.map(formatPercent).join(' to ')}), balanced accuracy ${formatPercent(balancedAccuracy)}`,
     '',
     ...alignColumns([
@@ -253,6 +258,6 @@ function formatEvaluation({
     '',
     ...(classes.length > MAX_SHOWN_CLASSES
       ? ['--json has the confusion matrix.']
-      : ['confusion matrix: true classes in rows, predicted ones in columns', ...matrix]),
+      : ['confusion matrix: true classes in rows, predicted ones in columns', ...confusionLines]),
   ].join('\n')
 }

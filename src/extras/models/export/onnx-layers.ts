@@ -20,19 +20,21 @@ const MASKED_SCORE = -1e9
 
 /**
  * Adds all layers to a graph, after its normalized input.
- * @param values the values of the model's tensors, by name
+ * @param tensorValues the values of the model's tensors, by name
  * @returns the name of the logits
  */
 export function writeOnnxLayers(
   graph: OnnxGraph,
   model: Model,
-  values: Map<string, Float32Array>,
+  tensorValues: Map<string, Float32Array>,
   input: string,
 ): string {
   const outputs: string[] = []
   for (const node of model.nodes) {
     const inputs = node.inputs.map((index) => outputs[index])
-    outputs.push(node.layer.op === 'input' ? input : writeLayer(graph, node, inputs, model, values))
+    outputs.push(
+      node.layer.op === 'input' ? input : writeLayer(graph, node, inputs, model, tensorValues),
+    )
   }
   return outputs[outputs.length - 1]
 }
@@ -43,13 +45,13 @@ function writeLayer(
   node: ModelNode,
   inputs: string[],
   model: Model,
-  values: Map<string, Float32Array>,
+  tensorValues: Map<string, Float32Array>,
 ): string {
   const { layer, shape } = node
   const [x] = inputs
   const inputShape = model.nodes[node.inputs[0]].shape
   const addWeights = ({ name }: { name: string }, tensorShape: number[]) =>
-    graph.addFloats(values.get(name) ?? [], tensorShape)
+    graph.addFloats(tensorValues.get(name) ?? [], tensorShape)
   /** Returns input i with its axes in the lab's order. */
   const toLabLayout = (i = 0) =>
     model.nodes[node.inputs[i]].shape.length === 3 ? toChannelsLast(graph, inputs[i]) : inputs[i]
@@ -76,7 +78,7 @@ function writeLayer(
       throw new Error(`only the pretrained model has ${layer.op}`)
     case 'conv': {
       const [rows, columns, channels, outChannels] = layer.weight.shape
-      const weight = values.get(layer.weight.name) ?? new Float32Array()
+      const weight = tensorValues.get(layer.weight.name) ?? new Float32Array()
       const filters = graph.addNode(
         'Transpose',
         [graph.addFloats(weight, [rows, columns, channels, outChannels])],
@@ -199,10 +201,10 @@ function writeLayer(
     case 'broadcast': {
       const { kind, parameter } = layer
       const operandShape = parameter?.shape ?? model.nodes[node.inputs[1]].shape
-      const b = parameter
+      const operand = parameter
         ? addWeights(parameter, operandShape)
         : reshape(toLabLayout(1), [...shape.slice(operandShape.length).fill(1), ...operandShape])
-      return toOnnxLayout(graph.addNode(kind === 'add' ? 'Add' : 'Mul', [toLabLayout(), b]))
+      return toOnnxLayout(graph.addNode(kind === 'add' ? 'Add' : 'Mul', [toLabLayout(), operand]))
     }
     case 'concat':
       return graph.addNode('Concat', inputs, { axis: shape.length === 3 ? 1 : -1 })
@@ -336,13 +338,13 @@ function writeCrop(
       ...ends.map((end, k) => Math.max(0, end - xShape[k])),
     ]),
   ])
-  const [starts, stops] = [startIndices, ends].map((indices) =>
+  const [paddedStarts, paddedEnds] = [startIndices, ends].map((indices) =>
     graph.addIntegers(indices.map((index, k) => index + leadingPadding[k])),
   )
   return graph.addNode('Slice', [
     padded,
-    starts,
-    stops,
+    paddedStarts,
+    paddedEnds,
     graph.addIntegers(startIndices.map((_, k) => k + 1)),
     graph.addIntegers(step),
   ])

@@ -30,14 +30,14 @@ export function permuteAxes(
   const result = new Float32Array(values.length)
   const strides = order.map((axis) => computeProduct(shape.slice(axis + 1)))
   let targetIndex = 0
-  const copy = (depth: number, sourceIndex: number) => {
+  const copyAxis = (depth: number, sourceIndex: number) => {
     const size = shape[order[depth]]
     const stride = strides[depth]
     if (depth < order.length - 1)
-      for (let i = 0; i < size; i++) copy(depth + 1, sourceIndex + i * stride)
+      for (let i = 0; i < size; i++) copyAxis(depth + 1, sourceIndex + i * stride)
     else for (let i = 0; i < size; i++) result[targetIndex++] = values[sourceIndex + i * stride]
   }
-  copy(0, 0)
+  copyAxis(0, 0)
   return result
 }
 
@@ -105,9 +105,9 @@ export function writeStateDict(trainedModel: TrainedModel): Uint8Array<ArrayBuff
  * imported.
  */
 export const createStateDictSideFile = (
-  name: string,
+  modelFileName: string,
   trainedModel: TrainedModel,
 ): Record<string, Uint8Array> =>
   isImported(trainedModel)
-    ? { [name.replace('model', 'state_dict')]: writeStateDict(trainedModel) }
+    ? { [modelFileName.replace('model', 'state_dict')]: writeStateDict(trainedModel) }
     : {}

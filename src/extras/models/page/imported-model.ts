@@ -19,15 +19,17 @@ export const useOpenedModel = create<{ parsedModel: ParsedOnnxModel | null }>()(
   parsedModel: null,
 }))
 
+/** The settings and weights (`values`) that follow from the opened model. */
 let openedImport: OnnxImport | null = null
 
 /**
- * Returns the opened model if it has this file name, which a sweep's file gives; otherwise null.
+ * Returns the opened model if its file has the name at the end of this path, as a sweep file gives
+ * it; otherwise null.
  * @throws LabError `model` for a wrong normalization
  */
-export function findOpenedModel(file: string, normalization?: string): OnnxImport | null {
+export function findOpenedModel(filePath: string, normalization?: string): OnnxImport | null {
   const { parsedModel } = useOpenedModel.getState()
-  if (!openedImport || !parsedModel || parsedModel.graph.file !== file.split(/[\\/]/).at(-1))
+  if (!openedImport || !parsedModel || parsedModel.graph.file !== filePath.split(/[\\/]/).at(-1))
     return null
   return {
     ...openedImport,
@@ -62,18 +64,18 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
 }
 
 /** Compares layer graphs apart from their normalization, which is all that the form can change. */
-function isSameModel(a: string | undefined, b: string | undefined): boolean {
+function isSameModel(layersJsonA: string | undefined, layersJsonB: string | undefined): boolean {
   const toComparableJson = (layers: string | undefined) =>
     JSON.stringify({ ...readLayerGraph(layers), normalization: null })
-  return toComparableJson(a) === toComparableJson(b)
+  return toComparableJson(layersJsonA) === toComparableJson(layersJsonB)
 }
 
 /**
  * Lets a run of an imported model begin with its weights: those of the file, or else those of the
  * room's last such run.
  */
-export function addImportedWeights(launch: LaunchRequest, tab: Tab): LaunchRequest {
-  const requestedConfig = launch.config
+export function addImportedWeights(launchRequest: LaunchRequest, tab: Tab): LaunchRequest {
+  const requestedConfig = launchRequest.config
   const relay = getWeightsRelay(tab)
   const openedWeights = openedImport && {
     ...openedImport.settings,
@@ -85,16 +87,16 @@ export function addImportedWeights(launch: LaunchRequest, tab: Tab): LaunchReque
   )
   if (!weights) {
     addToLog('warning', importTexts.noWeights)
-    return launch
+    return launchRequest
   }
   const config = parseRunConfig({ ...requestedConfig, parent: weights.parent })
   if (weights === openedWeights)
     for (const note of openedImport?.listNotes(config) ?? []) addToLog('info', note)
-  if (launch.simulated)
+  if (launchRequest.simulated)
     return {
-      ...launch,
+      ...launchRequest,
       config,
       savedWorkers: createWorkersFromModel(buildImportedModel(config, weights.values), config),
     }
-  return { ...launch, config, startInRoom: () => relay.start(config, weights) }
+  return { ...launchRequest, config, startInRoom: () => relay.start(config, weights) }
 }

@@ -36,12 +36,13 @@ export const findUserFiles = async (
   (await openFolderDataset(flags, runStart))
 
 /** Adapts the user's files to the interface that `lab run` and `lab simulate` expect. */
-export function toUserDataFiles(files: UserFiles): UserDataFiles {
-  const { source } = files
-  const toRunData = (prepared: PreparedRun) => ({
-    ...prepared,
-    files: files.buildRunFiles?.(prepared.config),
-    describeTrainedModel: (trained: TrainedModel) => files.describeModel?.(trained, prepared),
+export function toUserDataFiles(userFiles: UserFiles): UserDataFiles {
+  const { source } = userFiles
+  const toRunData = (preparedRun: PreparedRun) => ({
+    ...preparedRun,
+    files: userFiles.buildRunFiles?.(preparedRun.config),
+    describeTrainedModel: (trainedModel: TrainedModel) =>
+      userFiles.describeModel?.(trainedModel, preparedRun),
   })
   return {
     dataset: modalities[source.modality].userData.dataset,
@@ -52,21 +53,21 @@ export function toUserDataFiles(files: UserFiles): UserDataFiles {
       const resolveOptions = {
         ...options,
         data: source,
-        detectedValues: { ...files.derivedSettings, ...options.detectedValues },
+        detectedValues: { ...userFiles.derivedSettings, ...options.detectedValues },
       }
-      const prepared = await planWithFlags(flags, resolveOptions, (settings, options) =>
+      const preparedRun = await planWithFlags(flags, resolveOptions, (settings, options) =>
         prepareUserDataRun(source, settings, options),
       )
       return {
-        config: prepared.config,
-        origins: prepared.resolved.origins,
-        notes: prepared.notes,
-        userData: toRunData(prepared),
+        config: preparedRun.config,
+        origins: preparedRun.resolved.origins,
+        notes: preparedRun.notes,
+        userData: toRunData(preparedRun),
       }
     },
     async prepareResumedRun(config) {
-      const prepared = { ...partitionExamples(await source.load(config), config), config }
-      return { userData: toRunData(prepared), notes: [...source.notes, ...prepared.notes] }
+      const preparedRun = { ...partitionExamples(await source.load(config), config), config }
+      return { userData: toRunData(preparedRun), notes: [...source.notes, ...preparedRun.notes] }
     },
   }
 }

@@ -140,7 +140,7 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
   )
   // A program passes each column on purpose, so a column is dropped as an identifier only if it is
   // named like one.
-  const choice = {
+  const columnChoice = {
     label: truncateName(labelColumnName),
     isNumber: isNumericLabel,
     kept: names.filter((name) => isLegacy || !isNamedAsId(name)),
@@ -148,7 +148,7 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
   return {
     modality: 'tabular',
     table: { ...table, name: field, columns: [...table.columns, label] },
-    choice,
+    choice: columnChoice,
     inputFormat,
     notes: [...table.notes, ...notes],
   }
@@ -203,15 +203,15 @@ function parseCellOptions(
     if (!Array.isArray(list)) throw createArgumentError(`${field}.${name}`, list, 'an array')
   if (!(types instanceof Object))
     throw createArgumentError(`${field}.types`, types, "an object such as { district: 'category' }")
-  const pairs = Object.entries(types).map(([name, type]) => ({ name, type }))
-  const invalidPair = pairs.find(({ type }) => !columnTypes.includes(type))
-  if (invalidPair)
+  const typedColumns = Object.entries(types).map(([name, type]) => ({ name, type }))
+  const invalidTypedColumn = typedColumns.find(({ type }) => !columnTypes.includes(type))
+  if (invalidTypedColumn)
     throw createArgumentError(
-      `${field}.types[${JSON.stringify(invalidPair.name)}]`,
-      invalidPair.type,
+      `${field}.types[${JSON.stringify(invalidTypedColumn.name)}]`,
+      invalidTypedColumn.type,
       columnTypes.join(', '),
     )
-  return { types: pairs, missing: missing.map(String), notMissing: notMissing.map(String) }
+  return { types: typedColumns, missing: missing.map(String), notMissing: notMissing.map(String) }
 }
 
 export function checkImageInput(input: unknown, field: string): Pixels {
@@ -236,8 +236,11 @@ export const listDistinctLabels = (labels: readonly string[]): string[] =>
     compareNames,
   )
 
-/** Returns the indices of the labels that are classes of the run. */
-export function findLabelsInRun(labels: readonly string[], { classNames }: RunConfig): number[] {
+/** Returns the indices of the examples whose label is one of the run's classes. */
+export function listIndicesOfRunClasses(
+  labels: readonly string[],
+  { classNames }: RunConfig,
+): number[] {
   const classes = new Set(classNames.map(foldName))
   return labels.flatMap((name, i) => (classes.has(foldName(name)) ? [i] : []))
 }
@@ -246,6 +249,7 @@ export function findLabelsInRun(labels: readonly string[], { classNames }: RunCo
  * Returns what a worker learns from in a run. Images of classes that the run lacks are left out.
  */
 export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | undefined {
+  // The field `images` holds the inputs of every modality.
   if (data.modality === 'text')
     return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
   if (data.modality === 'tabular') {
@@ -253,7 +257,7 @@ export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | u
     return layout ? encodeTable(data.table, layout) : undefined
   }
   const classes = config.classNames.map(foldName)
-  const usedIndices = findLabelsInRun(data.labels, config)
+  const usedIndices = listIndicesOfRunClasses(data.labels, config)
   const isLegacy = usesLegacyPipeline(config)
   const scaleImages = (shape: ImageShape) => {
     const bytes = new Uint8Array(usedIndices.length * countImageBytes(shape))

@@ -34,7 +34,7 @@ const STEPS = 300
 const BATCH_SIZE = 32
 const MOMENTUM = 0.9
 /** Sums are fixed-point integers, so that the order of adding them does not matter. */
-const FIXED_POINT_ONE = 2 ** 24
+const FIXED_POINT_SCALE = 2 ** 24
 
 export const createEmptyValidationSums = (): bigint[] => [0n, 0n, 0n]
 
@@ -46,6 +46,7 @@ export async function computeValidationSums(
 ): Promise<bigint[]> {
   if (rank >= MAX_OWNERS) return createEmptyValidationSums()
   const testRows = chooseHeldOutPositions(shard, config, rank)
+  // Of duplicate rows, only the first is used.
   const firstCopyPositions = findFirstCopies(shard, resolveInputFormat(config).layout)
   const distinctTrainRows = [...shard.labels.keys()].filter(
     (row) => !testRows.has(row) && (firstCopyPositions?.[row] ?? row) === row,
@@ -72,21 +73,25 @@ export async function computeValidationSums(
   }
   const sums = [mlpGains.length, sum(mlpGains), sum(mlpGains.map((gain) => gain * gain))]
   // If a model has diverged, this owner contributes nothing.
-  return sums.every((total) => Math.abs(total) < FIXED_POINT_ONE)
-    ? sums.map((total) => BigInt(Math.round(FIXED_POINT_ONE * total)))
+  return sums.every((total) => Math.abs(total) < FIXED_POINT_SCALE)
+    ? sums.map((total) => BigInt(Math.round(FIXED_POINT_SCALE * total)))
     : createEmptyValidationSums()
 }
 
-/** Chooses the MLP only if it is better by a standard error. In doubt, the simpler model wins. */
+/**
+ * Chooses the MLP (`mlp-ple`) only if it is better by a standard error. In doubt, the simpler
+ * linear model (`logistic`) wins.
+ */
 export function chooseValidatedModel(sums: readonly bigint[]): {
   model: 'logistic' | 'mlp-ple'
   rows: number
 } {
-  const [rows, total, squares] = sums.map(
-    (fixedPointSum) => Number(fixedPointSum) / FIXED_POINT_ONE,
+  const [rows, gainSum, squaredGainSum] = sums.map(
+    (fixedPointSum) => Number(fixedPointSum) / FIXED_POINT_SCALE,
   )
   return {
-    model: total > Math.sqrt(squares - (total * total) / rows) ? 'mlp-ple' : 'logistic',
+    model:
+      gainSum > Math.sqrt(squaredGainSum - (gainSum * gainSum) / rows) ? 'mlp-ple' : 'logistic',
     rows,
   }
 }
@@ -96,20 +101,20 @@ export function chooseValidatedModel(sums: readonly bigint[]): {
  * classes is the Brier score.
  */
 async function trainAndMeasureErrors(
-  name: 'logistic' | 'mlp-ple',
+  modelName: 'logistic' | 'mlp-ple',
   trainSet: Examples,
   validationSet: Examples,
   config: RunConfig,
 ): Promise<number[]> {
   await yieldToMessages()
-  const format = { ...resolveInputFormat(config), model: name }
+  const format = { ...resolveInputFormat(config), model: modelName }
   const model = buildTrainedModel(format)
-  const { length } = trainSet.labels
+  const trainRowCount = trainSet.labels.length
   const batches = new BatchStream(
     trainSet,
     buildNormalizationTable(format),
     { batchSize: BATCH_SIZE, augment: false, seed: config.seed, worker: 0 },
-    Math.max(length, BATCH_SIZE),
+    Math.max(trainRowCount, BATCH_SIZE),
   )
   const { runner, parameters, dispose } = await openModelOnCpu({
     ...format,
@@ -118,7 +123,7 @@ async function trainAndMeasureErrors(
   const [gradient, momentum] = [runner.space.zeros(), runner.space.zeros()]
   const isRegression = Boolean(validationSet.targets)
   const learningRate = isRegression ? 0.03 : 0.1
-  const weightDecay = (name === 'logistic' ? 1 : 3) / length
+  const weightDecay = (modelName === 'logistic' ? 1 : 3) / trainRowCount
   try {
     for (let step = 0; step < STEPS; step++) {
       await runner.gradient(parameters, batches.take(), gradient)

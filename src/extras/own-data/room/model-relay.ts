@@ -23,6 +23,7 @@ export class ModelRelay {
   private modelFile: { runId: string; file: ArrayBuffer } | null = null
   private receivedModel: TrainedModel | null = null
   private onModel?: (trainedModel: TrainedModel) => void
+  /** What this tab has last announced: a run's id, and whether it `has` that run's model. */
   private announcement: About['model'] = null
   /** Tabs to which the model is on its way, or has been sent. */
   private readonly servedTabs = new Set<PeerId>()

@@ -55,7 +55,7 @@ export function getTableOutline(table: Table): Outline {
   return outline
 }
 
-function buildOutline({ rows, columns, isLegacy }: Table): Outline {
+function buildOutline({ rows: rowCount, columns, isLegacy }: Table): Outline {
   const maxCategories = Math.min(
     MAX_CLASSES,
     Math.floor(
@@ -65,7 +65,7 @@ function buildOutline({ rows, columns, isLegacy }: Table): Outline {
   const findColumn = createNameLookup(columns)
   return {
     ...(!isLegacy && { version: 2 }),
-    rows,
+    rows: rowCount,
     /** Of several columns with the same name, only the first is listed. */
     columns: columns
       .filter((column) => findColumn(column.name) === column)
@@ -89,8 +89,12 @@ function outlineColumn(column: Column, maxCategories: number, isLegacy = false):
   if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > MAX_MAGNITUDE))
     return { name, kind: 'text' }
   if (kind === 'date') return { name, kind }
-  const { unit, isTyped } = column
-  if (!unit && !isTyped && (isIdColumn(name, values) || (!isLegacy && isShuffledId(name, values))))
+  const { unit, isTyped: hasDeclaredType } = column
+  if (
+    !unit &&
+    !hasDeclaredType &&
+    (isIdColumn(name, values) || (!isLegacy && isShuffledId(name, values)))
+  )
     return { name, kind, isId: true }
   const categories = listIntegerCategories(values)
   return { name, kind, ...(categories.length > 0 && { categories }), ...(unit && { unit }) }
@@ -127,7 +131,7 @@ function listIntegerCategories(values: Float64Array): string[] {
 const MIN_ID_ROWS = 5
 /** Row numbers rise by less than this from one row to the next, on average. */
 const MAX_MEAN_ID_STEP = 10
-const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
+const ID_NAME_PATTERN = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
 
 /**
  * Returns whether the values are distinct integers that are named like an id, or that rise from row
@@ -135,7 +139,7 @@ const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
  */
 function isIdColumn(name: string, values: Float64Array): boolean {
   if (values.length < MIN_ID_ROWS || !values.every(Number.isInteger)) return false
-  if (ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')))
+  if (ID_NAME_PATTERN.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')))
     return new Set(values).size === values.length
   // Gaps are allowed, because the rows may be a subset of a numbered table.
   const span = values[values.length - 1] - values[0]
@@ -147,7 +151,7 @@ function isIdColumn(name: string, values: Float64Array): boolean {
 
 /** Returns whether a column is named like an id, or as pandas and R name a saved index. */
 export const isNamedAsId = (name: string): boolean =>
-  ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) ||
+  ID_NAME_PATTERN.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) ||
   /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
 
 /** If random values would collide this often and none do, they were assigned as identifiers. */
@@ -160,7 +164,7 @@ const MIN_EXPECTED_REPEATS = 10
 function isShuffledId(name: string, values: Float64Array): boolean {
   if (!values.every((value) => Number.isInteger(value) || Number.isNaN(value))) return false
   const presentValues = values.filter((value) => !Number.isNaN(value)).sort()
-  const { length } = presentValues
+  const { length: valueCount } = presentValues
   const distinctCount = presentValues.reduce(
     (count, value, i) => count + Number(value !== presentValues[i - 1]),
     0,
@@ -169,6 +173,8 @@ function isShuffledId(name: string, values: Float64Array): boolean {
   if (/(?:^|[\s_.-])(?:id|ID|Id)$|[a-z]I[dD]$|^Unnamed: 0$/.test(name)) return true
   // The number of equal pairs among uniformly random integers of this range (the birthday problem).
   const expectedRepeats =
-    (length * length) / (2 * (presentValues[length - 1] - presentValues[0] + 1))
-  return distinctCount === length && (isNamedAsId(name) || expectedRepeats >= MIN_EXPECTED_REPEATS)
+    (valueCount * valueCount) / (2 * (presentValues[valueCount - 1] - presentValues[0] + 1))
+  return (
+    distinctCount === valueCount && (isNamedAsId(name) || expectedRepeats >= MIN_EXPECTED_REPEATS)
+  )
 }

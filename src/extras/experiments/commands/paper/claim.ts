@@ -33,7 +33,7 @@ export function getDefaultSeedCounts({ seeds }: Claim, scale: Scale) {
     : DEFAULT_SEED_COUNTS[scale]
 }
 
-/** The seeds of the claim's design, and after them 1, 2, 3, ... */
+/** Returns the seeds that the claim has fixed, and after them 1, 2, 3, ... */
 function listSeeds({ seeds }: Claim, scale: Scale, count: number): number[] {
   const consecutiveSeeds = Array.from({ length: count }, (_, i) => i + 1)
   return [...new Set([...(seeds?.[scale] ?? []), ...consecutiveSeeds])].slice(0, count)
@@ -117,12 +117,12 @@ export interface Comparison {
   minus: RowSelector[]
   /** compares the local models at this step, and not the averaged model at the end */
   localModelsAt?: number
-  /** the smallest and largest number for which the claim holds, in percentage points */
+  /** the smallest and largest difference for which the claim holds, in percentage points */
   minPoints?: number
   maxPoints?: number
   /**
-   * accuracies in the paper, in per cent and in the order of the rows above, and the table that has
-   * them
+   * the accuracies in the paper, in per cent and in the order of the rows above; `place` names the
+   * paper's table that has them
    */
   published?: { plus: number[]; minus: number[]; place: string }
 }
@@ -169,8 +169,8 @@ export function planClaim(
   countRowSeeds = (_: Settings) => maxSeeds,
 ): SweepPlan {
   const { name, sweeps } = claim
-  const seed = listSeeds(claim, scale, maxSeeds)
-  const plans = (sweeps[scale] ?? []).map((sweep) => planSweepOfClaim(name, sweep, seed))
+  const seeds = listSeeds(claim, scale, maxSeeds)
+  const plans = (sweeps[scale] ?? []).map((sweep) => planSweepOfClaim(name, sweep, seeds))
   const rows = plans.flatMap(({ rows }) => rows)
   return {
     defaults: plans.at(0)?.defaults ?? DEFAULTS_VERSION,

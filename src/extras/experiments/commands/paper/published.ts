@@ -45,7 +45,9 @@ export function listBenchmarkRows(
     )
     const finishedRuns = rowRuns.filter(({ diverged }) => !diverged)
     const finalAccuracies = finishedRuns.flatMap(({ accuracy }) => accuracy?.averaged ?? [])
-    const accuraciesBeforeDivergence = rowRuns.flatMap((run) => run.reached ?? [])
+    const accuraciesBeforeDivergence = rowRuns.flatMap(
+      ({ reached: lastAccuracy }) => lastAccuracy ?? [],
+    )
     const meanSeconds = rowRuns.reduce((sum, run) => sum + run.seconds, 0) / rowRuns.length
     return {
       published,

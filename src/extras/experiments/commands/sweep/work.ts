@@ -1,6 +1,7 @@
 /*
- * The part of a sweep that computes: it takes runs from the queue, simulates each on some of this
- * machine's threads, and reports how they end.
+ * The part of a sweep that computes: it takes runs (*jobs*) from the queue, simulates each on some
+ * of this machine's threads, and reports how they end. A machine holds its jobs by a *lease*, and
+ * others may take them over if it does not renew that in time.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -48,7 +49,10 @@ export interface WorkOptions {
   queue: SweepQueue
   /** contains a folder for each run, named by its key */
   folder: string
-  /** null if the results are collected from the same folder */
+  /**
+   * transfers checkpoints and results to and from the queue's database; null if the results are
+   * collected from the same folder
+   */
   artifacts: ArtifactTransfer | null
   /** The sweep's data, if it learns from the user's own. */
   data?: SweepData
@@ -79,7 +83,7 @@ interface ActiveRun {
 
 const POLL_INTERVAL_MS = 300
 /** The lease is renewed this often, and at least four times before it expires. */
-const RENEW_MS = 2_000
+const LEASE_RENEWAL_INTERVAL_MS = 2_000
 /**
  * How often a checkpoint is sent to the database. If the machine is lost, the work since then is
  * lost too.
@@ -87,26 +91,26 @@ const RENEW_MS = 2_000
 const CHECKPOINT_UPLOAD_INTERVAL_MS = 60_000
 
 /**
- * Takes runs from the queue and carries them out on all threads, until `isOver` or the signal ends
- * it.
+ * Takes runs from the queue and carries them out on all threads, until the signal fires, or there
+ * is nothing to do and `shouldStopWhenIdle` returns true.
  * @throws ResultsError, QueueError
  */
 export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
-  const { queue, threads, parallel, shouldStopWhenIdle: isOver } = options
+  const { queue, threads, parallel: maxParallelRuns, shouldStopWhenIdle } = options
   const failure = new AbortController()
   const signal = AbortSignal.any([options.signal, failure.signal])
   const fail = (error: unknown) => failure.abort(error)
   const activeRuns = new Map<string, ActiveRun>()
   const stopRenewing = new AbortController()
-  const renewing = renewRegularly(queue, activeRuns, stopRenewing.signal).catch(fail)
-  const datasets = new Map<string, Promise<unknown>>()
+  const renewing = renewLeaseRegularly(queue, activeRuns, stopRenewing.signal).catch(fail)
+  const preparationByDataset = new Map<string, Promise<unknown>>()
   const prepareDataset = (name: string) => {
     const preparation =
-      datasets.get(name) ??
+      preparationByDataset.get(name) ??
       (name === BACKBONE_NAME ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
-    datasets.set(name, preparation)
+    preparationByDataset.set(name, preparation)
     // After a failure, the next run tries again.
-    preparation.catch(() => datasets.delete(name))
+    preparation.catch(() => preparationByDataset.delete(name))
     return preparation
   }
 
@@ -115,7 +119,7 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
       if (activeRuns.size > 0) options.onBusy?.()
       const freeThreads =
         threads - [...activeRuns.values()].reduce((sum, run) => sum + run.threads, 0)
-      const freeRunSlots = Math.min(freeThreads, parallel - activeRuns.size)
+      const freeRunSlots = Math.min(freeThreads, maxParallelRuns - activeRuns.size)
       const job = freeRunSlots > 0 ? await queue.takeNextJob() : null
       if (job) {
         // When few runs are left, each gets more than one thread.
@@ -148,17 +152,17 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
           })
           .catch(fail)
           .finally(() => activeRuns.delete(job.key))
-      } else if (activeRuns.size === 0 && isOver()) break
+      } else if (activeRuns.size === 0 && shouldStopWhenIdle()) break
       else
         await Promise.race([
           setTimeout(POLL_INTERVAL_MS),
-          ...[...activeRuns.values()].map(({ completion: ended }) => ended),
+          ...[...activeRuns.values()].map(({ completion }) => completion),
         ])
     }
   } catch (error) {
     fail(error)
   }
-  await Promise.all([...activeRuns.values()].map(({ completion: ended }) => ended))
+  await Promise.all([...activeRuns.values()].map(({ completion }) => completion))
   stopRenewing.abort()
   await renewing
   failure.signal.throwIfAborted()
@@ -171,7 +175,7 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
 const getMaxThreads = (config: RunConfig) =>
   usesClientSampling(config) ? getMaxWorkersForClients(config) : config.workers
 
-async function renewRegularly(
+async function renewLeaseRegularly(
   queue: SweepQueue,
   activeRuns: ReadonlyMap<string, ActiveRun>,
   signal: AbortSignal,
@@ -181,9 +185,9 @@ async function renewRegularly(
       new Map([...activeRuns].map(([key, { progress }]) => [key, progress])),
     )
     for (const key of lostKeys) activeRuns.get(key)?.abandon()
-    await setTimeout(Math.min(RENEW_MS, queue.leaseMs / 4), null, { signal }).catch(
-      logIgnored('sweep', 'waiting'),
-    )
+    await setTimeout(Math.min(LEASE_RENEWAL_INTERVAL_MS, queue.leaseMs / 4), null, {
+      signal,
+    }).catch(logIgnored('sweep', 'waiting'))
   }
 }
 
@@ -197,13 +201,13 @@ async function loadImportedWorkers(
 ) {
   const modelOrigin = isImported(config) && parseProvenance(config.parent)?.from
   if (!modelOrigin) return undefined
-  const values =
+  const weights =
     imported?.detectedValues.parent === config.parent
       ? imported.values
       : await artifacts?.fetchWeights(modelOrigin.sha256)
-  if (!values)
+  if (!weights)
     throw new LabError('model', `the queue does not have the weights of ${modelOrigin.file}`)
-  return createWorkersFromModel(buildImportedModel(config, values), config)
+  return createWorkersFromModel(buildImportedModel(config, weights), config)
 }
 
 async function executeJob(
@@ -211,7 +215,7 @@ async function executeJob(
   { threads, progress }: ActiveRun,
   {
     queue,
-    folder: root,
+    folder: sweepFolder,
     artifacts,
     data,
     imported,
@@ -221,7 +225,7 @@ async function executeJob(
   }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
 ): Promise<void> {
   const { key } = job
-  const folder = path.join(root, key)
+  const folder = path.join(sweepFolder, key)
   if (artifacts) await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   await artifacts?.fetch(key, folder)
@@ -298,6 +302,7 @@ async function executeJob(
           },
           async onSave(workers) {
             let metricsBytes = 0
+            // The size of the metrics file at the checkpoint is sent along with it.
             const measureMetricsFile = () => {
               metricsBytes = statSync(path.join(folder, 'metrics.jsonl')).size
             }

@@ -13,8 +13,9 @@ import { useAwaited } from './use-awaited.ts'
 import './comparison.css'
 
 /**
- * The view "Compare". It shows this tab's comparison, or else a form for a new one and a comparison
- * of the runs that were started by hand. In a lesson, these runs come first.
+ * The view "Compare". It shows the comparison that this tab has started. Without one, it shows a
+ * form for a new comparison, and the results of the runs that were started by hand. In a lesson,
+ * those results stand above the form.
  */
 export default function CompareView() {
   const { comparison } = useComparison()
@@ -34,6 +35,7 @@ export default function CompareView() {
   )
 }
 
+/** Compares the stored runs that were started by hand: all of them, or those in the charts. */
 function ManualRuns() {
   const [scope, setScope] = useState<keyof typeof texts.scopes>('charts')
   const storedRuns = useStoredRuns(({ runs }) => runs)

@@ -5,13 +5,13 @@ import { getSpeedKey, type RunConfig } from '../../../../engine/index.ts'
 import { useComparison } from './store.ts'
 
 /**
- * What each tab of this device needs to start its threads, load its shard, and draw and store the
- * results.
+ * The time that each tab of this device needs for each run to start its threads, load its shard,
+ * and draw and store the results.
  */
-const BETWEEN_RUNS_SECONDS = 2
+const OVERHEAD_SECONDS_PER_TAB = 2
 
 interface Props {
-  /** at least one */
+  /** the queued runs, of which there is at least one */
   runs: readonly RunConfig[]
   simulated: boolean
   /** the time for the runs of the models that have already been estimated */
@@ -26,12 +26,12 @@ export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
   const { pace, estimateSeconds, hasOtherDevices } = useDurationEstimate(runs[0], simulated)
   const { elapsedSeconds, secondsPerStep } = useCurrentRunPace()
   const otherModelRuns = runs.filter((run) => getSpeedKey(run) !== getSpeedKey(runs[0]))
-  const tabs = simulated || hasOtherDevices ? 1 : runs[0].workers
+  const localTabCount = simulated || hasOtherDevices ? 1 : runs[0].workers
   // `pace` is an object once the model's speed has been measured. That cannot happen while a run
   // trains, so until then the estimate uses the speed of the current run.
   const estimateRunSeconds = (run: RunConfig) =>
     (typeof pace === 'object' ? estimateSeconds(run, pace) : run.steps * secondsPerStep) +
-    tabs * BETWEEN_RUNS_SECONDS
+    localTabCount * OVERHEAD_SECONDS_PER_TAB
   const seconds = runs
     .filter((run) => !otherModelRuns.includes(run))
     .reduce((sum, run) => sum + estimateRunSeconds(run), secondsBefore)

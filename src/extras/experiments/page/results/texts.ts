@@ -1,4 +1,4 @@
-/** The table and the plots of a sweep or another comparison. */
+/** The texts of the table and the plots of a sweep or another comparison. */
 export const resultTexts = {
   table: 'Table',
   rows: 'Results by row',
@@ -27,12 +27,13 @@ export const resultTexts = {
   tools: 'Sort and filter',
   filter: 'Filter the rows',
   target: 'Target in %',
-  wrongTarget: (typed: string) => `Got “${typed}”; allowed: 0 to 100`,
+  wrongTarget: (typedText: string) => `Got “${typedText}”; allowed: 0 to 100`,
   notReached: 'not reached',
   noRows: 'No row has all of these words.',
   runs: (finished: number, planned: number, failed: number) =>
     `${finished} of ${planned}${failed > 0 ? `, ${failed} failed` : ''}`,
-  firstRows: (drawn: number, all: number) => (drawn < all ? `first ${drawn} of ${all} rows` : ''),
+  firstRows: (drawnCount: number, totalCount: number) =>
+    drawnCount < totalCount ? `first ${drawnCount} of ${totalCount} rows` : '',
   curves: 'Accuracy of the averaged model',
   curvesHelp:
     'The mean over the seeds of each row, and behind it a band from the worst seed to the best.',

@@ -16,31 +16,31 @@ import { useMemo, useRef } from 'react'
 
 /** The page with the results of a sweep, from its summary.json. */
 export function SweepApp() {
-  const { opened, problem, open } = useSweepFile()
-  const curves = useMemo(() => (opened ? buildSweepCurves(opened.summary) : []), [opened])
+  const { opened: sweepFile, problem, open } = useSweepFile()
+  const curves = useMemo(() => (sweepFile ? buildSweepCurves(sweepFile.summary) : []), [sweepFile])
   const resetInput = useRef<() => void>(null)
-  const choose = (file: File | null) => {
+  const openChosenFile = (file: File | null) => {
     if (file) void open(file)
     // Browsers do not report a file that is chosen twice in a row, unless the input has been reset.
     resetInput.current?.()
   }
   return (
     <Page
-      title={opened?.summary.name ?? texts.title}
+      title={sweepFile?.summary.name ?? texts.title}
       subtitle={texts.subtitle}
       className="sweep"
       wide
     >
       <Group className="sweep-open" gap="8px 14px">
-        <FileButton onChange={choose} resetRef={resetInput} accept=".json">
+        <FileButton onChange={openChosenFile} resetRef={resetInput} accept=".json">
           {(props) => (
             <Button leftSection={<FileUpIcon size={14} />} {...props}>
               {texts.open}
             </Button>
           )}
         </FileButton>
-        {opened && <NotebookButton summary={opened.summary} />}
-        {!opened && (
+        {sweepFile && <NotebookButton summary={sweepFile.summary} />}
+        {!sweepFile && (
           <p>
             {texts.drop} {texts.stays}
           </p>
@@ -51,10 +51,10 @@ export function SweepApp() {
           {problem}
         </p>
       )}
-      {opened && (
-        <SectionBoundary name={opened.summary.name} resetKeys={[opened]}>
-          <StatusCard summary={opened.summary} writtenMs={opened.writtenMs} />
-          <SweepResults name={opened.summary.name} curves={curves} hasTools />
+      {sweepFile && (
+        <SectionBoundary name={sweepFile.summary.name} resetKeys={[sweepFile]}>
+          <StatusCard summary={sweepFile.summary} writtenMs={sweepFile.writtenMs} />
+          <SweepResults name={sweepFile.summary.name} curves={curves} hasTools />
         </SectionBoundary>
       )}
     </Page>
@@ -84,11 +84,17 @@ function NotebookButton({ summary }: { summary: SweepSummary }) {
 }
 
 /** The progress of the sweep when its file was written. */
-function StatusCard({ summary, writtenMs }: { summary: SweepSummary; writtenMs: number }) {
+function StatusCard({
+  summary,
+  writtenMs: writtenAtMs,
+}: {
+  summary: SweepSummary
+  writtenMs: number
+}) {
   const { status, runs, runCount, machines, expectedEnd } = summary
-  const failed = runs.filter((run) => run.status === 'failed')
-  const done = texts.done(runs.length, runCount, failed.length)
-  const facts: [name: string, value: string][] = [[texts.facts.runs, done]]
+  const failedRuns = runs.filter((run) => run.status === 'failed')
+  const progressText = texts.done(runs.length, runCount, failedRuns.length)
+  const facts: [name: string, value: string][] = [[texts.facts.runs, progressText]]
   if (status === 'unfinished') {
     facts.push([
       texts.facts.underWay,
@@ -105,10 +111,14 @@ function StatusCard({ summary, writtenMs }: { summary: SweepSummary; writtenMs: 
         .join('; ') || '–',
     ])
   }
-  facts.push([texts.facts.written, formatDateTime(writtenMs)])
+  facts.push([texts.facts.written, formatDateTime(writtenAtMs)])
   return (
     <Card title={texts.status[status]}>
-      <Progress size={5} value={(100 * runs.length) / Math.max(1, runCount)} aria-label={done} />
+      <Progress
+        size={5}
+        value={(100 * runs.length) / Math.max(1, runCount)}
+        aria-label={progressText}
+      />
       <div role="status">
         <Group component="dl" gap="4px 28px" mt={8}>
           {facts.map(([name, value]) => (
@@ -119,11 +129,11 @@ function StatusCard({ summary, writtenMs }: { summary: SweepSummary; writtenMs: 
           ))}
         </Group>
       </div>
-      {failed.length > 0 && (
+      {failedRuns.length > 0 && (
         <details>
           <summary>{texts.failures}</summary>
           <ul>
-            {failed.map(({ key, settings, message }) => (
+            {failedRuns.map(({ key, settings, message }) => (
               <li key={key}>
                 {Object.entries(settings)
                   .map(([name, value]) => `${name} ${value}`)

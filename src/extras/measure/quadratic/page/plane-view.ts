@@ -52,14 +52,14 @@ export function computePlaneFrame(
 }
 
 /**
- * Returns a box around the start, the minimizers, and their reflections through the optimum,
- * because momentum overshoots.
+ * Returns a box around the start, the minimizers of the workers' local objectives, and the
+ * reflections of these points through the global optimum, because momentum overshoots.
  */
 function computeWholeBox(problem: QuadraticProblem): [Point, Point] {
   const optimum = computeOptimum(problem)
   const points = [problem.start, ...problem.minimizer]
-  const halfExtent = [0, 1].map((d) =>
-    Math.max(...points.map((point) => Math.abs(point[d] - optimum[d]))),
+  const halfExtent = [0, 1].map((axis) =>
+    Math.max(...points.map((point) => Math.abs(point[axis] - optimum[axis]))),
   )
   return [
     [optimum[0] - halfExtent[0], optimum[1] - halfExtent[1]],
@@ -97,14 +97,14 @@ export function computeContourAxes(problem: QuadraticProblem, frame: PlaneFrame)
     ...frame.y.map((y) => Math.abs(y - optimum[1])),
   )
   return Array.from({ length: CONTOUR_COUNT }, (_, i) => {
-    const radius =
+    const majorSemiAxis =
       ((i + 1) / CONTOUR_COUNT) *
       maxOffset *
       Math.SQRT2 *
       Math.sqrt(Math.max(...curvature) / minCurvature)
     return [
-      radius * Math.sqrt(minCurvature / curvature[0]),
-      radius * Math.sqrt(minCurvature / curvature[1]),
+      majorSemiAxis * Math.sqrt(minCurvature / curvature[0]),
+      majorSemiAxis * Math.sqrt(minCurvature / curvature[1]),
     ] as const
   })
 }

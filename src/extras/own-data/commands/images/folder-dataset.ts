@@ -53,7 +53,7 @@ import { decodeImageFiles } from './read-images.ts'
 
 const FOLDER_PREFIX = modalities.images.userData.pathPrefix
 /** Node 20 cannot allocate a longer array. */
-const MAX_SCALED_BYTES = 2 ** 32
+const MAX_DECODED_BYTES = 2 ** 32
 
 /** The files that --dataset names, and what follows from them for the run. */
 export interface UserFiles {
@@ -100,14 +100,15 @@ export async function openFolderDataset(
     flags,
     runStart.resumedRun?.checkpoint.config,
   )
-  const hasOwnIndices = givenSettings.partition === 'own-indices'
+  // With the partition `own-indices`, the user lists the indices of each worker's images.
+  const usesIndexPartition = givenSettings.partition === 'own-indices'
   const classOrder = await readClassOrder(givenSettings.classNames, runStart)
   const listing = await listImageFolder(
     dataset.slice(FOLDER_PREFIX.length),
     {
       ownersFlag: flags.owners as string | undefined,
       isPartitionedByOwner: givenSettings.partition === 'owners',
-      hasOwnIndices,
+      hasOwnIndices: usesIndexPartition,
     },
     classOrder,
   )
@@ -120,7 +121,7 @@ export async function openFolderDataset(
   const isPartitionedByOwner =
     Boolean(defaultPartitionSetting) || givenSettings.partition === 'owners'
   const owners =
-    hasOwnIndices || (listing.isPacked && !isPartitionedByOwner) ? null : listing.owners
+    usesIndexPartition || (listing.isPacked && !isPartitionedByOwner) ? null : listing.owners
   if (
     owners &&
     !isPartitionedByOwner &&
@@ -131,6 +132,8 @@ export async function openFolderDataset(
     throw new ConfigError([{ field: '--workers', message }])
   }
   const split = findGivenSplit(listing.splits)
+  // `flags.defaults` is the version of the settings whose rules the run follows. Older ones ignore
+  // a given split.
   const hasTestSet =
     split !== null &&
     getRunBehavior({
@@ -151,7 +154,7 @@ export async function openFolderDataset(
   const notes: string[] = []
   const load = (config: RunConfig) =>
     loadListedImages(listing, split, config, notes, flags.threads as number | undefined)
-  const sample: ImageSampler = async (shape) => {
+  const sampleImages: ImageSampler = async (shape) => {
     const sampleSources = sampleForStatistics(
       listing.sources.filter(
         (_, position) => !hasTestSet || split.uses[position] === EXAMPLE_USE.train,
@@ -178,7 +181,7 @@ export async function openFolderDataset(
       ownerCount: trainingOwners?.length ?? 0,
       notes,
       load,
-      sample,
+      sample: sampleImages,
     },
     derivedSettings: {
       ...defaultPartitionSetting,
@@ -230,11 +233,11 @@ async function loadListedImages(
   addNote(describeClasses(listing, classNames))
   for (const note of notes) addNote(note)
   const keptSplit = getRunBehavior(config).keepsGivenSplit ? split : null
-  const splits = [...new Set(listing.splits)].filter((name) => name !== null)
+  const splitNames = [...new Set(listing.splits)].filter((name) => name !== null)
   if (keptSplit) addNote(keptSplit.note)
-  else if (splits.length > 1)
+  else if (splitNames.length > 1)
     addNote(
-      `The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`,
+      `The images in ${splitNames.join(' and ')} are used together; a fifth of all is set aside to test`,
     )
   const countText = files.length.toLocaleString('en-US')
   const reportProgress = (doneCount: number) =>
@@ -245,10 +248,10 @@ async function loadListedImages(
     )
   const { imageShape } = resolveOwnImageFormat(config)
   const bytes = files.length * countImageBytes(imageShape)
-  if (bytes > MAX_SCALED_BYTES)
+  if (bytes > MAX_DECODED_BYTES)
     throw new LabError(
       'dataset',
-      `${countText} images of ${imageShape.join(' x ')} take ${bytes} bytes; allowed: ${MAX_SCALED_BYTES}. Take a smaller --image-size`,
+      `${countText} images of ${imageShape.join(' x ')} take ${bytes} bytes; allowed: ${MAX_DECODED_BYTES}. Take a smaller --image-size`,
     )
   const { images, unreadable, truncatedPositions, sizes, grayedCount } = await decodeImageFiles(
     sources,

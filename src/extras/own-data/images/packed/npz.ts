@@ -1,6 +1,6 @@
 /*
  * Reads NumPy's .npz, a ZIP file of arrays: `x_train` and `y_train` as in Keras, or `train_images`
- * and `train_labels` as in MedMNIST. `reserve` counts memory against a limit before it is
+ * and `train_labels` as in MedMNIST. `reserveMemory` counts memory against a limit before it is
  * allocated.
  */
 
@@ -25,8 +25,8 @@ import {
   viewArrayAsImages,
 } from './reader.ts'
 
-const IMAGES_NAME = /(?:^|_)(?:x|images?|data)(?=_|$)/i
-const LABELS_NAME = /(?:^|_)(?:y|labels?|targets?)(?=_|$)/i
+const IMAGES_NAME_PATTERN = /(?:^|_)(?:x|images?|data)(?=_|$)/i
+const LABELS_NAME_PATTERN = /(?:^|_)(?:y|labels?|targets?)(?=_|$)/i
 /** A file with more arrays is not a data set. */
 const MAX_ARRAYS = 1_000
 
@@ -59,17 +59,25 @@ const TYPED_ARRAYS = new Map<
 
 type NamedArray = Omit<NumberArray, 'values'> & { values: ArrayLike<unknown> }
 
-export const readNpz: PackedReader = async (file, reserve, ownersArrayName) => {
-  const arrays = await listArrays(file, reserve)
+export const readNpz: PackedReader = async (file, reserveMemory, ownersArrayName) => {
+  const arrays = await listArrays(file, reserveMemory)
   const names = [...arrays.keys()]
-  const extractSplit = (name: string, kind: RegExp) => name.replace(kind, '').replace(/^_/, '')
+  // The split is what remains of an array's name without its role: `train` for `x_train`.
+  const extractSplit = (name: string, rolePattern: RegExp) =>
+    name.replace(rolePattern, '').replace(/^_/, '')
   const arraysBySplit = names.flatMap((imagesName) => {
-    const split = extractSplit(imagesName, IMAGES_NAME)
+    const split = extractSplit(imagesName, IMAGES_NAME_PATTERN)
     const labelsName = names.find(
-      (other) => LABELS_NAME.test(other) && extractSplit(other, LABELS_NAME) === split,
+      (other) =>
+        LABELS_NAME_PATTERN.test(other) && extractSplit(other, LABELS_NAME_PATTERN) === split,
     )
     const ownerArrayNames = listOwnerArrayNames(ownersArrayName, split)
-    if (!IMAGES_NAME.test(imagesName) || LABELS_NAME.test(imagesName) || !labelsName) return []
+    if (
+      !IMAGES_NAME_PATTERN.test(imagesName) ||
+      LABELS_NAME_PATTERN.test(imagesName) ||
+      !labelsName
+    )
+      return []
     return [
       {
         split,
@@ -100,7 +108,7 @@ export const readNpz: PackedReader = async (file, reserve, ownersArrayName) => {
     owners: ownersName,
   } of arraysBySplit) {
     const labelArray = await readArray(labelsName)
-    reserve({ images: labelArray.shape[0] })
+    reserveMemory({ images: labelArray.shape[0] })
     const { count, notes, ...pixels } = interpretImageArray(
       (await readArray(imagesName)) as NumberArray,
     )
@@ -129,8 +137,8 @@ function listOwnerArrayNames(name: string | undefined, split: string): string[] 
 /** Infers the order of the axes of an array of images, which may be flattened to one row each. */
 function interpretImageArray(array: NumberArray) {
   const { shape, values, isFortranOrder, name } = array
-  const [count, size] = shape
-  const channels = [1, 3].find((channels) => Number.isInteger(Math.sqrt(size / channels)))
+  const [count, valuesPerImage] = shape
+  const channels = [1, 3].find((channels) => Number.isInteger(Math.sqrt(valuesPerImage / channels)))
   if (shape.length !== 2 || !channels) {
     const isChannelsFirst =
       shape.length === 4 && ![1, 3, 4].includes(shape[3]) && [1, 3].includes(shape[1])
@@ -142,13 +150,13 @@ function interpretImageArray(array: NumberArray) {
   }
   // The images are flattened. Vertical neighbors are similar, and lie `side` values apart in CHW,
   // but `3 * side` apart in HWC. So the stride with the smaller differences shows the order.
-  const side = Math.sqrt(size / channels)
+  const side = Math.sqrt(valuesPerImage / channels)
   const getValue = (image: number, i: number) =>
-    values[isFortranOrder ? image + i * count : image * size + i]
+    values[isFortranOrder ? image + i * count : image * valuesPerImage + i]
   const sumDifferences = (stride: number) => {
     let total = 0
     for (let n = 0; n < Math.min(count, 200); n++)
-      for (let i = 0; i < size - 3 * side; i++)
+      for (let i = 0; i < valuesPerImage - 3 * side; i++)
         total += Math.abs(getValue(n, i) - getValue(n, i + stride))
     return total
   }
@@ -189,17 +197,17 @@ function decodeOneHot(
  */
 async function listArrays(
   { path, content }: PackedFile,
-  reserve: ReserveMemory,
+  reserveMemory: ReserveMemory,
 ): Promise<Map<string, () => Promise<NamedArray>>> {
   const entries: ZippedFile[] = []
   for await (const entry of unpackZip(path, content))
     if (entries.push(entry) > MAX_ARRAYS) throw new TextError(`has more than ${MAX_ARRAYS} arrays`)
-  const onlyEntry = entries.length === 1 ? await readNpy(entries[0], reserve) : null
+  const onlyEntry = entries.length === 1 ? await readNpy(entries[0], reserveMemory) : null
   if (onlyEntry?.descr !== '|O')
     return new Map(
       entries.map((entry) => [
         entry.path.replace(/\.npy$/, ''),
-        async () => decodeArray(entry.path, await readNpy(entry, reserve)),
+        async () => decodeArray(entry.path, await readNpy(entry, reserveMemory)),
       ]),
     )
   const [dict] = [
@@ -229,9 +237,9 @@ type Npy = Omit<NpyHeader, 'start'> & { bytes: Uint8Array<ArrayBuffer> }
  */
 async function readNpy(
   { path, size, readInChunks }: ZippedFile,
-  reserve: ReserveMemory,
+  reserveMemory: ReserveMemory,
 ): Promise<Npy> {
-  reserve({ bytes: size })
+  reserveMemory({ bytes: size })
   const bytes = new Uint8Array(size)
   const parseHeader = (): Npy => {
     const header = readNpyHeader(bytes)
@@ -255,9 +263,9 @@ async function readNpy(
 function decodeArray(name: string, npy: Npy): NamedArray {
   checkType(name, npy)
   const { descr, shape, isFortranOrder, bytes } = npy
-  const Values = TYPED_ARRAYS.get(descr)
-  if (Values) {
-    const numbers = new Values(bytes.buffer, bytes.byteOffset)
+  const TypedArrayClass = TYPED_ARRAYS.get(descr)
+  if (TypedArrayClass) {
+    const numbers = new TypedArrayClass(bytes.buffer, bytes.byteOffset)
     return {
       name,
       shape,
@@ -269,9 +277,14 @@ function decodeArray(name: string, npy: Npy): NamedArray {
     }
   }
   // Strings are UTF-32, and padded with zeros.
-  const [codes, width] = [new Uint32Array(bytes.buffer, bytes.byteOffset), Number(descr.slice(2))]
+  const [codePoints, charactersPerString] = [
+    new Uint32Array(bytes.buffer, bytes.byteOffset),
+    Number(descr.slice(2)),
+  ]
   const readString = (i: number) =>
-    String.fromCodePoint(...codes.subarray(i * width, (i + 1) * width)).replace(/\0+$/, '')
+    String.fromCodePoint(
+      ...codePoints.subarray(i * charactersPerString, (i + 1) * charactersPerString),
+    ).replace(/\0+$/, '')
   return {
     name,
     shape,

@@ -72,9 +72,13 @@ export async function predictWithAllModels(
 export type StoredModels = Record<keyof TaughtModels, Uint8Array | null>
 
 export function serializeTaughtModels({ together, own, alone }: TaughtModels): StoredModels {
-  const pack = (weights: Float32Array | null) =>
+  const toSafetensors = (weights: Float32Array | null) =>
     weights && writeSafetensors({ ...together, weights })
-  return { together: pack(together.weights), own: pack(own), alone: pack(alone) }
+  return {
+    together: toSafetensors(together.weights),
+    own: toSafetensors(own),
+    alone: toSafetensors(alone),
+  }
 }
 
 /** @throws LabError `model` */

@@ -15,7 +15,7 @@ import {
   toOwnImageSettings,
 } from '../../../../engine/index.ts'
 import { listSimulatedFriends, type Participant } from './friends.ts'
-import { teachTexts as words } from './texts.ts'
+import { teachTexts } from './texts.ts'
 
 /** With fewer images of a class, the user is advised to add more. */
 const RECOMMENDED_IMAGES_PER_CLASS = 10
@@ -30,7 +30,7 @@ const BATCH_SIZE = 16
  */
 export const buildScratchSettings = (
   classNames: string[],
-  workers: number,
+  workerCount: number,
   imageCount: number,
   pictureSize: RunConfig['pictureSize'] = 32,
 ): RunConfigInput => ({
@@ -41,7 +41,7 @@ export const buildScratchSettings = (
   classNames,
   pictureSize,
   algorithm: { id: 'pr-sgd-m', localSteps: 5 },
-  trainImages: countEpochExamples(imageCount, workers, BATCH_SIZE),
+  trainImages: countEpochExamples(imageCount, workerCount, BATCH_SIZE),
   schedule: 'cosine',
   evaluateEvery: 50,
   evaluateAveraged: 'always',
@@ -53,10 +53,10 @@ export const buildScratchSettings = (
  */
 export const buildLinearProbeSettings = (
   classNames: string[],
-  workers: number,
+  workerCount: number,
   imageCount: number,
 ): RunConfigInput => ({
-  ...buildScratchSettings(classNames, workers, imageCount, 64),
+  ...buildScratchSettings(classNames, workerCount, imageCount, 64),
   startFrom: 'photos',
   model: 'logistic',
 })
@@ -69,14 +69,20 @@ const MAX_FINE_TUNING_EXAMPLES = 6_000
 /** Returns the settings for fine-tuning the backbone with LoRA adapters. */
 export function buildFineTuningSettings(
   classNames: string[],
-  workers: number,
+  workerCount: number,
   imageCount: number,
 ): RunConfigInput {
-  const { schedule: _, ...baseSettings } = buildScratchSettings(classNames, workers, imageCount, 64)
+  const { schedule: _, ...baseSettings } = buildScratchSettings(
+    classNames,
+    workerCount,
+    imageCount,
+    64,
+  )
   const steps = Math.max(
     MIN_FINE_TUNING_STEPS,
     Math.ceil(
-      Math.min(FINE_TUNING_EPOCHS * imageCount, MAX_FINE_TUNING_EXAMPLES) / (workers * BATCH_SIZE),
+      Math.min(FINE_TUNING_EPOCHS * imageCount, MAX_FINE_TUNING_EXAMPLES) /
+        (workerCount * BATCH_SIZE),
     ),
   )
   return {
@@ -111,7 +117,7 @@ export interface BackboneReadiness {
 }
 
 export function checkBackboneReadiness({ tabs }: LabState['room']): BackboneReadiness {
-  const otherTabs = tabs.filter(({ self: ownTab }) => !ownTab)
+  const otherTabs = tabs.filter(({ self: isOwnTab }) => !isOwnTab)
   const listNames = (tabList: typeof tabs) => tabList.map(({ name }) => name)
   return {
     // Tabs of older releases announce no status, and could not even watch such a run.
@@ -156,15 +162,15 @@ export function chooseImageSize(
   room: LabState['room'],
   wantsLargeImages: boolean,
 ): { size: RunConfig['pictureSize']; text: string } {
-  if (!wantsLargeImages) return { size: 32, text: words.smallImagesHint }
+  if (!wantsLargeImages) return { size: 32, text: teachTexts.smallImagesHint }
   const slowest = listTrainers(room).reduce(
     (slowest, { name, self: isSelf, largePicturesSeconds: seconds }) =>
       seconds && seconds > slowest.seconds ? { name, isSelf, seconds } : slowest,
     { name: '', isSelf: false, seconds: 0 },
   )
   return slowest.seconds > MAX_TRAINING_SECONDS
-    ? { size: 32, text: words.tooSlow(slowest.isSelf ? null : slowest.name, slowest.seconds) }
-    : { size: 64, text: words.largeImagesHint(slowest.seconds) }
+    ? { size: 32, text: teachTexts.tooSlow(slowest.isSelf ? null : slowest.name, slowest.seconds) }
+    : { size: 64, text: teachTexts.largeImagesHint(slowest.seconds) }
 }
 
 /** Checks whether the room has enough images of each class. */
@@ -184,26 +190,28 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
       pictures.some((classCount) => classCount.key === key && classCount.count > 0),
     ),
   )
-  const names = emptyClasses.map(({ name }) => name)
+  const emptyClassNames = emptyClasses.map(({ name }) => name)
   const smallClasses = counts.filter(
     ({ count }) => count > 0 && count < RECOMMENDED_IMAGES_PER_CLASS,
   )
   const ownTab = tabs.find((tab) => tab.self)
   const ownCount = sumCounts(ownTab?.pictures ?? [])
   let blocker: string | null = null
-  if (classes.length < 2) blocker = words.oneClass
+  if (classes.length < 2) blocker = teachTexts.oneClass
   else if (emptyClasses.length > 0)
     blocker = haveUnusedImages
-      ? words.tabsHaveTooFew(names, MIN_EXAMPLES)
-      : words.classesWithoutPictures(names)
+      ? teachTexts.tabsHaveTooFew(emptyClassNames, MIN_EXAMPLES)
+      : teachTexts.classesWithoutPictures(emptyClassNames)
   return {
     workers: trainers.length,
     blocker,
     hints: [
       ...smallClasses.map(({ name, count }) =>
-        words.smallClassHint(name, count, RECOMMENDED_IMAGES_PER_CLASS),
+        teachTexts.smallClassHint(name, count, RECOMMENDED_IMAGES_PER_CLASS),
       ),
-      ...(tabs.length > 1 && ownCount < MIN_EXAMPLES ? [words.onlyWatching(MIN_EXAMPLES)] : []),
+      ...(tabs.length > 1 && ownCount < MIN_EXAMPLES
+        ? [teachTexts.onlyWatching(MIN_EXAMPLES)]
+        : []),
     ],
   }
 }
@@ -227,14 +235,14 @@ export function buildNextRunSettings(
   openedModel?: TrainedModel,
 ): RunConfigInput {
   const classNames = room.classes.map(({ name }) => name)
-  const workers = listTrainers(room).length
+  const workerCount = listTrainers(room).length
   const imageCount = countTrainingImages(room)
   let config: RunConfigInput
   if (mode.from === 'pixels')
-    config = buildScratchSettings(classNames, workers, imageCount, mode.size)
+    config = buildScratchSettings(classNames, workerCount, imageCount, mode.size)
   else if (mode.from === 'embeddings')
-    config = buildLinearProbeSettings(classNames, workers, imageCount)
-  else config = buildFineTuningSettings(classNames, workers, imageCount)
+    config = buildLinearProbeSettings(classNames, workerCount, imageCount)
+  else config = buildFineTuningSettings(classNames, workerCount, imageCount)
   return openedModel
     ? {
         startFrom: 'scratch',
@@ -242,8 +250,9 @@ export function buildNextRunSettings(
         model: openedModel.model,
         layers: openedModel.layers,
         ...pickLoraSettings(openedModel),
+        /** A model without a `kind` is one of images. */
         ...(!openedModel.kind && toOwnImageSettings(openedModel)),
-        workers,
+        workers: workerCount,
       }
-    : { ...config, workers }
+    : { ...config, workers: workerCount }
 }

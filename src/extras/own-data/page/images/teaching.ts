@@ -131,8 +131,8 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     saveTimer = setTimeout(saveState, SYNC_DELAY_MS)
     announceCounts()
   }
-  // The embedding subscribes to the images first. So the announcement of new images already says
-  // that their embeddings are pending.
+  // The background embedding must subscribe to the images first, so that the announcement of new
+  // images already says that their embeddings are pending.
   startBackgroundEmbedding()
   useOwnImages.subscribe(announceAndSave)
   useBackbone.subscribe(
@@ -167,6 +167,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     if (room.classes.length > 0 && !hasMeasuredSpeed) {
       hasMeasuredSpeed = true
       // Measures how long this tab would train on large images, on the CPU, which every device has.
+      // The dummy run has two classes, one worker, and 100 images of 64 x 64 pixels.
       const largeImageConfig = parseRunConfig({
         ...buildScratchSettings(['one', 'another'], 1, 100, 64),
         workers: 1,

@@ -1,7 +1,9 @@
 /*
  * Keeps track of the tables of the next run: those of the room's tabs, or, while no other tab has
  * one, the parts of this tab's table as simulated owners. Tabs share only outlines (column names
- * and kinds), and agree on a layout (the columns with their scales) just before a run.
+ * and kinds), and agree on a layout (the columns with their scales) just before a run. `choice`
+ * says which columns are used and which is the label, `match.members` are the positions of the
+ * tables that fit it, and `isMasked` means secure aggregation.
  */
 
 import { create } from 'zustand'
@@ -151,7 +153,7 @@ export async function configureTables(
   const localTables = isSimulated && match && getWorkerTables(match.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })
   try {
-    // The notes of the source are on the screen already.
+    // The data source's own notes are left out, because they are on the screen already.
     const { config, notes } = await (localTables && choice
       ? prepareUserDataRun(
           { ...createTableSource(localTables, choice, { areOwned: true }), notes: [] },

@@ -46,23 +46,24 @@ export const countFilledCells = (cells: readonly Cell[]): number =>
  * have numbers or dates. In a table of words only, a header has words that occur nowhere else.
  */
 export function findTableStart(rows: readonly FileRow[]): TableStart {
-  const kinds = rows.map(({ cells }) => cells.map(classifyCell))
+  const cellKindsByRow = rows.map(({ cells }) => cells.map(classifyCell))
   const filledCounts = rows.map(({ cells }) => countFilledCells(cells))
   // The second half of the rows is assumed to be data, and shows what a typical row looks like.
   const middleRow = Math.floor(rows.length / 2)
   const medianFilledCount = filledCounts.slice(middleRow).sort((a, b) => a - b)[
     Math.floor((rows.length - middleRow) / 2)
   ]
-  const width = Math.max(...kinds.map(({ length }) => length))
+  const width = Math.max(...cellKindsByRow.map(({ length }) => length))
   const countInColumn = (column: number, kind: CellKind) =>
-    kinds.slice(middleRow).filter((row) => row[column] === kind).length
+    cellKindsByRow.slice(middleRow).filter((row) => row[column] === kind).length
+  // These are the columns with more numbers and dates than words.
   const valueColumns = Array.from({ length: width }, (_, column) => column).filter(
     (column) => countInColumn(column, 'value') > countInColumn(column, 'word'),
   )
   const countInValueColumns = (row: number, kind: CellKind) =>
-    valueColumns.filter((column) => kinds[row][column] === kind).length
+    valueColumns.filter((column) => cellKindsByRow[row][column] === kind).length
   // A header fills about half of the columns or more, which a title does not.
-  const isWide = (row: number) =>
+  const isWideRow = (row: number) =>
     2 * filledCounts[row] > medianFilledCount ||
     (filledCounts[row] > 1 && 2 * filledCounts[row] === medianFilledCount)
 
@@ -80,7 +81,7 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
       filledCounts[row] >= medianFilledCount
     )
       dataRowCount++
-    if (!isWide(row) || wordCount === 0) continue
+    if (!isWideRow(row) || wordCount === 0) continue
     // Below a row of data, a few words are more likely typing errors than column names.
     if (dataRowCount > 0 && (headerRow !== null || 2 * wordCount <= valueColumns.length)) continue
     // The row with the most filled cells wins, and among equals the one with the most words.
@@ -109,13 +110,13 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
   }
   // No row has words above numbers. The first wide row may still be a header, of years or of unique
   // words.
-  const firstWideRow = filledCounts.findIndex((cells, row) =>
-    valueColumns.length > 0 ? isWide(row) : cells >= medianFilledCount,
+  const firstWideRow = filledCounts.findIndex((filledCount, row) =>
+    valueColumns.length > 0 ? isWideRow(row) : filledCount >= medianFilledCount,
   )
   const isHeader =
     valueColumns.length > 0
       ? isNumberedHeader(valueColumns.map((column) => rows[firstWideRow].cells[column]))
-      : hasUniqueCells(rows, firstWideRow)
+      : hasMostlyUniqueCells(rows, firstWideRow)
   return isHeader
     ? { headerRow: firstWideRow, firstDataRow: firstWideRow + 1 }
     : { headerRow: null, firstDataRow: firstWideRow }
@@ -135,7 +136,7 @@ function isNumberedHeader(cells: readonly Cell[]): boolean {
   )
 }
 
-function hasUniqueCells(rows: readonly FileRow[], firstWideRow: number): boolean {
+function hasMostlyUniqueCells(rows: readonly FileRow[], firstWideRow: number): boolean {
   const toKey = (cell: Cell = '') => toNameKey(formatCell(cell))
   const { cells } = rows[firstWideRow]
   const repeatedCells = cells.filter(

@@ -20,7 +20,7 @@ import { TableBuilder } from './table-builder.ts'
 import { type Attributes, readPartText, readXml, SAVE_AGAIN_ADVICE } from './workbook-xml.ts'
 
 /** The columns of a sheet end with XFD. */
-const LAST_COLUMN = 16_384
+const MAX_COLUMNS = 16_384
 const DAY_MS = 86_400_000
 const HOUR_MS = 3_600_000
 /** The serial number of Excel's last day, 31 December 9999. */
@@ -29,7 +29,7 @@ const LAST_DAY_SERIAL = 2_958_465
 const UNIX_EPOCH_IN_1900_SYSTEM = 25_569
 const UNIX_EPOCH_IN_1904_SYSTEM = 24_107
 
-interface Workbook {
+interface WorkbookLookups {
   /** the shared strings, to which cells refer by index */
   sharedStrings: string[]
   /** how numbers are displayed, by the index of their style */
@@ -48,16 +48,18 @@ export async function readWorkbook(
   const parts = new Map<string, ZippedFile>()
   for await (const part of unpackZip(name, file)) parts.set(part.path.toLowerCase(), part)
   const { sheets, ...workbook } = await openWorkbook(parts)
-  const names = sheets.map((sheet) => sheet.name)
+  const sheetNames = sheets.map((sheet) => sheet.name)
   const { sheet: sheetName } = options
   const candidates = sheets.filter((sheet) =>
     sheetName === undefined ? !sheet.isHidden : toNameKey(sheet.name) === toNameKey(sheetName),
   )
   if (sheetName !== undefined && candidates.length === 0)
     throw new TextError(
-      `has no sheet ${quoteValue(sheetName)}; ${describeAllowedNames(sheetName, names)}`,
+      `has no sheet ${quoteValue(sheetName)}; ${describeAllowedNames(sheetName, sheetNames)}`,
     )
   // The largest sheet is read, because a cover or a page of remarks is smaller than the table.
+  // The older rules (`isLegacy`) compare the sheets' bytes instead of their cells, and ignore
+  // merged cells.
   const scannedSheets = await Promise.all(
     candidates.map(async (candidate) => ({
       ...candidate,
@@ -77,7 +79,7 @@ export async function readWorkbook(
   )
   const table = builder.finish(name)
   if (sheetName === undefined && sheets.length > 1) {
-    const otherSheets = names.filter((other) => other !== sheet.name).map(truncateText)
+    const otherSheets = sheetNames.filter((other) => other !== sheet.name).map(truncateText)
     table.notes.unshift(
       `Read the sheet ${truncateText(sheet.name)}, which is the largest, and not ${otherSheets.join(', ')}.`,
     )
@@ -98,6 +100,8 @@ export async function readWorkbook(
 }
 
 async function openWorkbook(parts: ReadonlyMap<string, ZippedFile>) {
+  // A part has a .rels file that lists the other parts to which it refers. The archive's own one
+  // names the workbook.
   const readRelationships = async (folder: string, file: string) => {
     const targets: { id: string; type: string; part: ZippedFile }[] = []
     await readXml(parts.get(`${folder}_rels/${file}.rels`), {
@@ -225,6 +229,7 @@ async function scanSheet(part: ZippedFile): Promise<{ size: number; merged: Merg
     const tags = text.slice(0, end)
     // An unfinished tag is carried over to the next chunk. No tag has 1,000 characters.
     unfinishedTag = text.slice(end).slice(-1_000)
+    /** A cell's value ends with </v>, or with </is> if it is an inline string. */
     valueCount += tags.match(/<\/(?:\w+:)?(?:v|is)>/g)?.length ?? 0
     for (const [, letters, top, bottom] of tags.matchAll(
       /<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):[A-Z]+(\d+)/g,
@@ -245,7 +250,7 @@ async function scanSheet(part: ZippedFile): Promise<{ size: number; merged: Merg
  */
 async function readRows(
   { part, merged: mergedRanges }: { part: ZippedFile; merged: readonly MergedRange[] },
-  workbook: Workbook,
+  workbook: WorkbookLookups,
   builder: TableBuilder,
   onProgress: (fraction: number) => void,
 ) {
@@ -263,6 +268,8 @@ async function readRows(
     while (cells.length < columnIndex) cells.push('')
     cells[columnIndex] = value
   }
+  // By column, the merged cells that began in an earlier row, whose value is repeated down to the
+  // row `bottom`.
   const openMerges = new Map<number, { value: Cell; bottom: number }>()
   const endRow = () => {
     for (const [columnIndex, { value, bottom }] of openMerges)
@@ -317,7 +324,7 @@ function parseColumnIndex(reference: string): number {
   // Letters have codes from 65, and their lowest five bits are their position in the alphabet.
   for (let i = 0; reference.charCodeAt(i) >= 65; i++)
     column = 26 * column + (reference.charCodeAt(i) & 31)
-  if (column < 1 || column > LAST_COLUMN)
+  if (column < 1 || column > MAX_COLUMNS)
     throw new TextError(`is damaged: it has a cell ${quoteValue(reference)}. ${SAVE_AGAIN_ADVICE}`)
   return column - 1
 }
@@ -329,8 +336,9 @@ function parseColumnIndex(reference: string): number {
 function decodeCell(
   text: string,
   { t: type = 'n', s: style = '0' }: Attributes,
-  { sharedStrings, numberStyles, epochSerial }: Workbook,
+  { sharedStrings, numberStyles, epochSerial }: WorkbookLookups,
 ): Cell {
+  // The type is `s` for the index of a shared string, `b` for a boolean, and `n` for a number.
   if (text === '') return ''
   if (type === 's') return sharedStrings[Number(text)] ?? ''
   if (type === 'b') return text === '0' ? 'FALSE' : 'TRUE'

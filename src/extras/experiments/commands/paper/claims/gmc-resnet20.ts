@@ -1,3 +1,10 @@
+/*
+ * A claim of the GMC paper, and the sweeps that test it. The scale `night` varies the start page's
+ * recipe, and `full` uses the paper's settings. A comparison subtracts the accuracy of the `minus`
+ * rows from that of the `plus` rows, and holds if that gives at least `minPoints` percentage
+ * points. See ../claim.ts for all fields.
+ */
+
 import type { Claim, Sweep } from '../claim.ts'
 import { fullBase, startPageRun, startPageSeeds, sweepStartPageRun, tuneRival } from '../claim.ts'
 
