@@ -23,9 +23,10 @@ export function watchFullStorage(listener: (error: unknown) => void): void {
  * reading `localStorage` throws.
  */
 function withMemoryFallback(getStorage: () => Storage): SmallStorage {
-  const memory = new Map<string, string>()
+  const unstoredValues = new Map<string, string>()
   const tryStorage = <T>(operation: (storage: Storage) => T): T | null => {
     try {
+      // A page that is embedded in another site keeps everything in memory.
       return isEmbedded ? null : operation(getStorage())
     } catch (error) {
       if (isQuotaError(error)) onFull(error)
@@ -33,16 +34,16 @@ function withMemoryFallback(getStorage: () => Storage): SmallStorage {
     }
   }
   return {
-    getItem: (key) => memory.get(key) ?? tryStorage((storage) => storage.getItem(key)),
+    getItem: (key) => unstoredValues.get(key) ?? tryStorage((storage) => storage.getItem(key)),
     setItem(key, value) {
-      memory.set(key, value)
+      unstoredValues.set(key, value)
       tryStorage((storage) => {
         storage.setItem(key, value)
-        memory.delete(key)
+        unstoredValues.delete(key)
       })
     },
     removeItem(key) {
-      memory.delete(key)
+      unstoredValues.delete(key)
       tryStorage((storage) => storage.removeItem(key))
     },
   }

@@ -69,11 +69,11 @@ export function describeSituation({
   }
   if (!run) return describeBeforeRun(room, draft, countSimulatedWorkers({ draft, simulated }))
   const ownTab = room.tabs.find((tab) => tab.self)
-  const worker = run.workers.find(({ id }) => id === ownTab?.id)
+  const ownWorker = run.workers.find(({ id }) => id === ownTab?.id)
   // This tab is joining a run that has already started.
-  if (worker?.coming)
+  if (ownWorker?.coming)
     return 'This tab is getting ready. In a few seconds it will start training with the others, from the mean of their models.'
-  if (ownTab && isActive(run) && !run.simulation && !worker)
+  if (ownTab && isActive(run) && !run.simulation && !ownWorker)
     return explainWatching(ownTab.sitsOut, room)
   const givesTips = lesson === null && !isLockedByOtherTab(room)
   switch (run.phase) {
@@ -97,9 +97,12 @@ export function describeSituation({
   }
 }
 
-function explainWatching(sitsOut: boolean, { latecomers }: LabState['room']): string {
+function explainWatching(
+  sitsOut: boolean,
+  { latecomers: admitsLatecomers }: LabState['room'],
+): string {
   if (sitsOut) return 'The host has chosen this tab to sit out. It is watching the others train.'
-  if (latecomers)
+  if (admitsLatecomers)
     return 'This tab is watching. It will join as soon as there is a place for it, or in the next run.'
   return 'This tab is watching. It will join the next run, because the host does not let latecomers in.'
 }
@@ -114,13 +117,13 @@ const adviseOnField = (path: string, issues: Record<string, string>) =>
 function describeBeforeRun(
   room: LabState['room'],
   draft: LabState['draft'],
-  simulatedWorkers: number | null,
+  simulatedWorkerCount: number | null,
 ): string {
   const ownTab = room.tabs.find((tab) => tab.self)
   const ownName = ownTab ? isolateBidi(ownTab.name) : 'this tab'
   const tabCount = listFreeTabs(room).length
-  if (simulatedWorkers !== null)
-    return `Start trains ${simulatedWorkers} simulated ${simulatedWorkers === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
+  if (simulatedWorkerCount !== null)
+    return `Start trains ${simulatedWorkerCount} simulated ${simulatedWorkerCount === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
   if (ownTab?.sitsOut)
     return `You are ${ownName}. The host has chosen this tab to sit out the next run, so it will watch.`
   if (isLockedByOtherTab(room))
@@ -161,7 +164,7 @@ const MIN_NOTABLE_WORST_WORKER_GAP = 0.08
 const MAX_BITS_FOR_WORDS = 2.7
 const MAX_BITS_FOR_SYLLABLES = 3.8
 
-const exchangePhrases = {
+const phraseByPartnerKind = {
   neighbors: 'gossips with its neighbors',
   everybody: 'averages with all the others',
   nobody: 'keeps what it learns to itself',
@@ -185,11 +188,11 @@ function describeProgress(
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
   // At step 0, all workers have the same untrained model, so there is no result to report.
   if (!result || result.step === 0)
-    return `Each worker trains on its own ${getDataNouns(config.dataset).data} and ${exchangePhrases[partners]}.`
+    return `Each worker trains on its own ${getDataNouns(config.dataset).data} and ${phraseByPartnerKind[partners]}.`
   const task = getTask(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
-    return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result, config)}.`
+    return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeConsensusDistance(result, config)}.`
   const { mean, worst, averaged } = result.accuracy
   const minTestImageCount = result.tested?.fewest ?? countLocalTestImages(config)
   const samplingNoise = computeAccuracyNoise(mean, minTestImageCount)
@@ -205,9 +208,9 @@ function describeProgress(
   )
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.accuracyTitle}” shows which classes it misses.`
   if (partners === 'nobody')
-    return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result, config)}.`
+    return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeConsensusDistance(result, config)}.`
   const latestAccuracy = result.averagedStep === result.step ? (averaged ?? mean) : mean
-  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latestAccuracy)}. ${describeDistance(result, config)}.`
+  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latestAccuracy)}. ${describeConsensusDistance(result, config)}.`
 }
 
 /** Describes the quality of a language model by its test loss in bits per character. */
@@ -222,7 +225,7 @@ function describeTextProgress({ loss }: RunResult): string {
 const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
   simulation ? 'Choose more workers' : 'Open another tab'
 
-function describeDistance({ consensusDistance }: RunResult, config: RunConfig): string {
+function describeConsensusDistance({ consensusDistance }: RunResult, config: RunConfig): string {
   const areEqual = consensusDistance !== null && isExactConsensus(consensusDistance)
   return areEqual && isAveragingGlobal(config)
     ? 'After each round all models are equal, because every worker averages with every other'

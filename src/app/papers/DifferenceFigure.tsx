@@ -68,6 +68,10 @@ export function DifferenceFigure({ experiments }: { experiments: readonly Experi
   )
 }
 
+/**
+ * Draws the measured mean as a dot on its confidence interval, and the published value as a
+ * diamond.
+ */
 function Whisker({ difference, scale }: { difference: Difference; scale: Scale }) {
   const { mean, interval, published } = difference
   return (

@@ -64,7 +64,7 @@ function warnIfSuspended(
   return { runId: run.id, atMs: nowMs, hidden: document.hidden }
 }
 
-/** Returns whether it has logged a warning. */
+/** Warns if hidden tabs slow the run down. Returns whether it has logged a warning. */
 function warnOfSlowHiddenTabs({ run, room, metrics }: LabState): boolean {
   if (run?.phase !== 'running' || run.simulation !== null || document.hidden) return false
   const slowdown = findHiddenSlowdown(run, room.tabs, metrics)
@@ -77,7 +77,8 @@ function logRoomChanges(
   previous: LabState['room'],
   screen: ScreenName,
 ): void {
-  // Signaling problems do not deserve a warning while the user is alone on the start page.
+  // Signaling problems do not deserve a warning while the user is alone on the start page
+  // (`front`), in the browser's default room (`isHome`).
   const problemLevel =
     screen === 'front' && current.isHome && current.tabs.length <= 1 ? 'info' : 'warning'
   if (current.phase !== previous.phase)
@@ -119,7 +120,7 @@ function logRunChanges(current: ShownRun | null, previous: ShownRun | null): voi
   const hasGainedWorkers =
     previous !== null && countActiveWorkers(current) > countActiveWorkers(previous)
   addToLog(
-    isStaleMessage || hasGainedWorkers ? 'info' : messageLevels[current.phase],
+    isStaleMessage || hasGainedWorkers ? 'info' : logLevelByPhase[current.phase],
     current.message,
   )
 }
@@ -133,7 +134,7 @@ function describeWorkers({ workers, simulation }: ShownRun): string {
     : `${workers.length} ${noun}`
 }
 
-const messageLevels = {
+const logLevelByPhase = {
   preparing: 'info',
   running: 'warning',
   paused: 'warning',

@@ -33,17 +33,17 @@ export function Views() {
   const chosenView = useLab((state) => state.view)
   const view = availableViews.some(({ name }) => name === chosenView) ? chosenView : 'charts'
   const lessonRunKey = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
-  const panels = useLab(getShownPanels)
-  const root = useRef<HTMLDivElement>(null)
+  const lessonPanels = useLab(getShownPanels)
+  const rootRef = useRef<HTMLDivElement>(null)
   // Scroll to the top when the view changes, and at each step or run of a lesson. The user may have
   // scrolled far down, for example in the list of runs.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run when the view changes
   useLayoutEffect(() => {
-    root.current?.parentElement?.scrollTo({ top: 0 })
+    rootRef.current?.parentElement?.scrollTo({ top: 0 })
   }, [view, lessonRunKey])
   return (
     <Tabs
-      ref={root}
+      ref={rootRef}
       className="views"
       value={view}
       onChange={(value) => showView(value as ViewName)}
@@ -63,10 +63,10 @@ export function Views() {
       </Tabs.List>
       {availableViews.map(({ name, label, Content }) => (
         <Tabs.Panel key={name} value={name}>
-          <DashboardPart name={label} recovery={name === 'charts' ? undefined : chartsRecovery}>
+          <DashboardPart name={label} recovery={name === 'charts' ? undefined : backToChartsAction}>
             <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
-              {panels ? (
-                <StepPanels names={panels}>{name !== 'charts' && <Content />}</StepPanels>
+              {lessonPanels ? (
+                <StepPanels names={lessonPanels}>{name !== 'charts' && <Content />}</StepPanels>
               ) : (
                 <Content />
               )}
@@ -87,7 +87,11 @@ function PastRuns() {
   )
 }
 
-const chartsRecovery = { label: pageTexts.failedPart.toCharts, onClick: () => showView('charts') }
+/** The button that is offered when a view has crashed. */
+const backToChartsAction = {
+  label: pageTexts.failedPart.toCharts,
+  onClick: () => showView('charts'),
+}
 
 const coreViews: readonly ExtraView[] = [
   { name: 'charts', label: pageTexts.views.charts, Content: Charts },

@@ -16,7 +16,7 @@ import { ensurePrerequisites } from '../system/set-up.ts'
 
 const DEFAULT_PORT = 5173
 /** How many ports above the default are tried if that is taken. */
-const FALLBACK_PORTS = 50
+const FALLBACK_PORT_COUNT = 50
 
 interface ServeOptions {
   port?: number
@@ -89,31 +89,34 @@ async function serve(options: ServeOptions): Promise<void> {
   const { port, host, relayPort, address, ice = [], allow = [], open } = options
   const usesRelay = options.relay || relayPort !== undefined
   const servesLan = options.lan || usesRelay || address !== undefined
-  const ports = { port: port ?? DEFAULT_PORT, extraPorts: port === undefined ? FALLBACK_PORTS : 0 }
+  const portOptions = {
+    port: port ?? DEFAULT_PORT,
+    extraPorts: port === undefined ? FALLBACK_PORT_COUNT : 0,
+  }
   await ensurePrerequisites({ build: true })
   // These modules are slow to load, and other commands do not need them.
   const { formatLanAnnouncement, listLanAddresses, prepareLan, listOwnHostNames } = await import(
     '../lan/index.ts'
   )
   const { loadOrCreateRoomSecret, startServer } = await import('../server/server.ts')
-  const network = servesLan ? await prepareLan(host, undefined, undefined, address) : null
-  const relay = network && usesRelay ? await openRelay(network.addresses, relayPort) : undefined
+  const lanSetup = servesLan ? await prepareLan(host, undefined, undefined, address) : null
+  const relay = lanSetup && usesRelay ? await openRelay(lanSetup.addresses, relayPort) : undefined
   const server = await startServer({
-    ...ports,
+    ...portOptions,
     ice,
     roomSecret: await loadOrCreateRoomSecret(),
     relay,
     offersBackbone: options.photoNetwork,
     allow: [
       ...allow,
-      ...(network || host ? listOwnHostNames() : []),
+      ...(lanSetup || host ? listOwnHostNames() : []),
       ...(address ? [address] : []),
     ],
-    ...(network
+    ...(lanSetup
       ? {
-          host: network.host,
-          certificate: network.certificate,
-          publicHost: address ?? network.addresses[0],
+          host: lanSetup.host,
+          certificate: lanSetup.certificate,
+          publicHost: address ?? lanSetup.addresses[0],
         }
       : { host }),
   }).catch(async (error) => {
@@ -122,9 +125,9 @@ async function serve(options: ServeOptions): Promise<void> {
   })
   // On this computer http is a secure context too, and browsers do not warn about the certificate.
   const localUrl =
-    network && isAllInterfaces(network.host) ? `http://127.0.0.1:${server.port}/` : server.url
-  if (network) {
-    const { addresses, certificate } = network
+    lanSetup && isAllInterfaces(lanSetup.host) ? `http://127.0.0.1:${server.port}/` : server.url
+  if (lanSetup) {
+    const { addresses, certificate } = lanSetup
     const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.getUrlForHost)
     process.stdout.write(
       formatLanAnnouncement({
@@ -143,7 +146,7 @@ async function serve(options: ServeOptions): Promise<void> {
     process.stdout.write(
       `  The usual port ${DEFAULT_PORT} is taken. Browsers store runs, models and checkpoints for each port, so those from ${DEFAULT_PORT} are not shown here. They return when that port is free.\n`,
     )
-  const plainHttpAddresses = !network && isAllInterfaces(host) ? listLanAddresses() : []
+  const plainHttpAddresses = !lanSetup && isAllInterfaces(host) ? listLanAddresses() : []
   for (const address of plainHttpAddresses)
     process.stdout.write(
       `  other devices: ${server.getUrlForHost(address)} (without https they train without WebGPU; --lan serves https)\n`,
@@ -169,14 +172,14 @@ async function openRelay(addresses: readonly string[], port: number | undefined)
 
 /** Gets CIFAR-10 in the background, because the start page offers a run on it. */
 async function prepareCifar({ datasetManager }: LabServer): Promise<void> {
-  const line = createProgressLine(cifarFormats.cifar10.title)
+  const progressLine = createProgressLine(cifarFormats.cifar10.title)
   const { state, message } = await datasetManager.prepare(
     'cifar10',
-    ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
+    ({ stage, fraction, detail }) => progressLine.update(stage, fraction, detail),
   )
-  if (state === 'ready') line.finish(`ready. ${message}`)
+  if (state === 'ready') progressLine.finish(`ready. ${message}`)
   else
-    line.print(
+    progressLine.print(
       `${message}\nUntil then, the start page offers the built-in images, and can try the download again.`,
     )
 }

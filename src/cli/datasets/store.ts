@@ -15,11 +15,11 @@ import {
 
 /**
  * The size of the parts into which large files are split. It is 24.6 MB because Cloudflare Pages
- * refuses files above 25 MiB, as does GitHub when they are uploaded in a browser.
+ * refuses files above 25 MiB, as does GitHub for files that are uploaded in a browser.
  */
 const PART_BYTES = 24_576_000
 
-const TEMPORARY_FOLDER_NAME = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/
+const TEMPORARY_FOLDER_PATTERN = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/
 
 /**
  * Writes a data set to a temporary folder, and renames that to `root/<name>`. If anything fails or
@@ -70,7 +70,7 @@ export async function storePreparedDataset(
 /** Removes temporary folders of processes that were killed. */
 async function removeAbandonedFolders(root: string): Promise<void> {
   for (const entry of await readdir(root)) {
-    const pid = TEMPORARY_FOLDER_NAME.exec(entry)?.groups?.pid
+    const pid = TEMPORARY_FOLDER_PATTERN.exec(entry)?.groups?.pid
     if (pid && !isAlive(Number(pid)))
       await rm(path.join(root, entry), { recursive: true, force: true })
   }

@@ -97,7 +97,7 @@ export async function planRun(
     flags.resume === undefined ? undefined : await readInterruptedRun(flags.resume, flags)
   const parentModel = flags.from === undefined ? undefined : await readTrainedModelFile(flags.from)
   const importedModel = await findInExtras(extras, (extra) => extra.findModel?.(flags))
-  const parentSettings = parentModel
+  const detectedValues = parentModel
     ? { parent: formatParentSetting(parentModel, path.basename(String(flags.from))) }
     : importedModel?.detectedValues
   const completedFlags = parentModel
@@ -106,15 +106,15 @@ export async function planRun(
   const run = await resolveRunSettings(
     extras,
     completedFlags,
-    { isSimulated, detectedValues: parentSettings },
+    { isSimulated, detectedValues },
     { resumedRun: resumed, parentModel },
     resumed ? undefined : importedModel?.listNotes,
   )
   const initialModel =
     parentModel ?? (resumed ? undefined : importedModel?.buildInitialModel(run.config))
-  const isLonger = run.config.steps !== resumed?.checkpoint.config.steps
+  const isExtended = run.config.steps !== resumed?.checkpoint.config.steps
   const hasOutFlag = command.getOptionValueSource('out') === 'cli'
-  if (resumed?.folder && hasOutFlag && !isLonger)
+  if (resumed?.folder && hasOutFlag && !isExtended)
     throw new ConfigError([
       {
         field: '--out',
@@ -126,7 +126,7 @@ export async function planRun(
   return {
     ...run,
     out,
-    resumed: resumed && { ...resumed, isLonger },
+    resumed: resumed && { ...resumed, isLonger: isExtended },
     initialModel,
     dataFlags: listUserDataFlags(run.config, flags),
   }
@@ -134,14 +134,15 @@ export async function planRun(
 
 /**
  * Adds the flags that follow from a trained model. These include its data set, unless a recipe or a
- * configuration file may name one, or --defaults asks for a version that did not do this.
+ * configuration file may name one, or --defaults asks for a version in which a model passed on no
+ * data set.
  */
 function addModelFlags(
   initialModel: TrainedModel,
   flags: Record<string, unknown>,
 ): Record<string, unknown> {
   const { dataset } = initialModel.provenance ?? {}
-  const takesDataset =
+  const inheritsDataset =
     flags.config === undefined &&
     getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION)).takesDatasetFromModel &&
     flags.recipe === undefined
@@ -149,8 +150,8 @@ function addModelFlags(
     model: initialModel.model,
     layers: initialModel.layers,
     whitening: `${initialModel.whitening ?? false}`,
-    ...(dataset && takesDataset && getDataTraits({ dataset }).isLoadable && { dataset }),
-    /** `photos` is the stored name of the value `backbone`. */
+    ...(dataset && inheritsDataset && getDataTraits({ dataset }).isLoadable && { dataset }),
+    /** `startFrom: 'photos'` is the stored spelling of "start from the pretrained backbone". */
     ...(getModelModality(initialModel).needsBackbone && { startFrom: 'photos' }),
     ...(isPretrained(initialModel.model) && getLoraFlags(initialModel)),
     ...flags,
@@ -236,11 +237,11 @@ export async function executeRun<Result extends RecordedRun>(
       return result
     },
   )
-  const lines =
+  const findingLines =
     averagedWeights && summary.status === 'finished'
       ? await userData?.describeTrainedModel?.(toTrainedModel(config, averagedWeights))
       : []
-  return { summary, folder, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
+  return { summary, folder, findings: (findingLines ?? []).map((line) => `${line}\n`).join('') }
 }
 
 /**

@@ -29,8 +29,8 @@ import {
 } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from '../../p2p/index.ts'
 
-const LENGTH_BYTES = 8
-const SPACE = 0x20
+const LENGTH_PREFIX_BYTES = 8
+const SPACE_BYTE = 0x20
 const BYTES_BY_DTYPE = new Map([
   ['F32', 4],
   ['F16', 2],
@@ -42,7 +42,7 @@ const MAX_HEADER_BYTES = 100_000_000
  * The metadata's `version` in files whose class names may be in quotes, as in CSV. In files without
  * a version, quotes are part of the names.
  */
-const QUOTED_VERSION = '2'
+const QUOTED_NAMES_VERSION = '2'
 
 const numberListSchema = z.string().transform((text) => text.split(',').map(Number))
 const classNamesSchema = z.array(z.string().min(1)).min(1).max(256)
@@ -63,7 +63,7 @@ const loraSchema = z.object({
  */
 const metadataSchema = z
   .object({
-    version: z.literal(QUOTED_VERSION).optional(),
+    version: z.literal(QUOTED_NAMES_VERSION).optional(),
     model: z.enum(modelNames),
     whitening: z
       .literal('true')
@@ -150,7 +150,7 @@ export function writeSafetensors(
     std,
   } = trainedModel
   const joinedClassNames = joinNames(classNames, ',')
-  const version = joinedClassNames === classNames.join(',') ? {} : { version: QUOTED_VERSION }
+  const version = joinedClassNames === classNames.join(',') ? {} : { version: QUOTED_NAMES_VERSION }
   const loraEntries = Object.entries(isPretrained(model) ? pickLoraSettings(trainedModel) : {}).map(
     ([name, value]) => [name, `${value}`],
   )
@@ -186,23 +186,23 @@ export function encodeSafetensors(
 ): Uint8Array<ArrayBuffer> {
   const bytesPerValue = useFloat16 ? 2 : 4
   const header: Record<string, unknown> = { __metadata__: metadata }
-  let end = 0
+  let dataEnd = 0
   for (const { name, shape, values } of tensors) {
-    const start = end
-    end += values.length * bytesPerValue
-    header[name] = { dtype: useFloat16 ? 'F16' : 'F32', shape, data_offsets: [start, end] }
+    const dataStart = dataEnd
+    dataEnd += values.length * bytesPerValue
+    header[name] = { dtype: useFloat16 ? 'F16' : 'F32', shape, data_offsets: [dataStart, dataEnd] }
   }
-  const text = new TextEncoder().encode(JSON.stringify(header))
+  const headerJsonBytes = new TextEncoder().encode(JSON.stringify(header))
   // Spaces after the header align the tensors to a multiple of 8 bytes.
-  const headerBytes = Math.ceil(text.length / 8) * 8
-  const file = new Uint8Array(LENGTH_BYTES + headerBytes + end).fill(
-    SPACE,
-    LENGTH_BYTES,
-    LENGTH_BYTES + headerBytes,
+  const headerBytes = Math.ceil(headerJsonBytes.length / 8) * 8
+  const file = new Uint8Array(LENGTH_PREFIX_BYTES + headerBytes + dataEnd).fill(
+    SPACE_BYTE,
+    LENGTH_PREFIX_BYTES,
+    LENGTH_PREFIX_BYTES + headerBytes,
   )
   new DataView(file.buffer).setBigUint64(0, BigInt(headerBytes), true)
-  file.set(text, LENGTH_BYTES)
-  let offset = LENGTH_BYTES + headerBytes
+  file.set(headerJsonBytes, LENGTH_PREFIX_BYTES)
+  let offset = LENGTH_PREFIX_BYTES + headerBytes
   for (const { values } of tensors) {
     const { buffer, byteOffset, byteLength } = useFloat16 ? toFloat16(values) : values
     file.set(new Uint8Array(buffer, byteOffset, byteLength), offset)
@@ -220,11 +220,13 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   // Slicing a Buffer of Node would not copy it, but slicing a Uint8Array does.
   const file = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
-  const headerBytes = file.length < LENGTH_BYTES ? 0 : Number(view.getBigUint64(0, true))
-  const dataStart = LENGTH_BYTES + headerBytes
+  const headerBytes = file.length < LENGTH_PREFIX_BYTES ? 0 : Number(view.getBigUint64(0, true))
+  const dataStart = LENGTH_PREFIX_BYTES + headerBytes
   if (headerBytes < 2 || headerBytes > MAX_HEADER_BYTES || dataStart > file.length)
     throw new LabError('model', 'is no safetensors file')
-  const { __metadata__, ...tensors } = parseHeaderJson(file.subarray(LENGTH_BYTES, dataStart))
+  const { __metadata__, ...tensors } = parseHeaderJson(
+    file.subarray(LENGTH_PREFIX_BYTES, dataStart),
+  )
   const metadata = metadataSchema.safeParse(__metadata__)
   const header = headerSchema.safeParse(tensors)
   if (!metadata.success || !header.success)
@@ -288,8 +290,8 @@ const BASE64_CHUNK_BYTES = 0x8000
 
 export function encodeBase64(bytes: Uint8Array): string {
   // Newer browsers have this, which is many times as fast.
-  const native = (bytes as { toBase64?(): string }).toBase64?.()
-  if (native !== undefined) return native
+  const nativeBase64 = (bytes as { toBase64?(): string }).toBase64?.()
+  if (nativeBase64 !== undefined) return nativeBase64
   const pieces = Array.from({ length: Math.ceil(bytes.length / BASE64_CHUNK_BYTES) }, (_, i) =>
     bytes.subarray(i * BASE64_CHUNK_BYTES, (i + 1) * BASE64_CHUNK_BYTES),
   )

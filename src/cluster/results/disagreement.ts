@@ -24,7 +24,10 @@ export interface Disagreement {
   gradientAngle: number | null
   /** The same angle between the update directions. */
   directionAngle: number | null
-  /** The consensus distance before the step's round, estimated from the sketches. */
+  /**
+   * The consensus distance (the root mean square distance of the models from their mean) before the
+   * step's round, estimated from the sketches.
+   */
   sketchedDistance: number
 }
 
@@ -47,10 +50,10 @@ export function toUnitVector(vector: Float32Array): Float32Array {
  * the mean of u_i . u_j over all pairs is (n |mean u|^2 - 1) / (n - 1).
  */
 export function computeMeanPairAngle(vectors: Float32Array[]): number | null {
-  const units = vectors.filter((vector) => dot(vector, vector) > 0).map(toUnitVector)
-  if (units.length < 2) return null
-  const mean = computeMeanVector(units)
-  const cosine = Math.min(1, (units.length * dot(mean, mean) - 1) / (units.length - 1))
+  const unitVectors = vectors.filter((vector) => dot(vector, vector) > 0).map(toUnitVector)
+  if (unitVectors.length < 2) return null
+  const mean = computeMeanVector(unitVectors)
+  const cosine = Math.min(1, (unitVectors.length * dot(mean, mean) - 1) / (unitVectors.length - 1))
   // biome-ignore lint/plugin: nothing is decided by it, and it is rounded
   return Math.round((Math.acos(cosine) * (180 * 100)) / Math.PI) / 100
 }
@@ -69,6 +72,7 @@ export const measureDisagreement = (workers: readonly WorkerSketches[]): Disagre
   ),
 })
 
+/** Decodes float32 values from base64. */
 const decodeSketch = (text: string) =>
   new Float32Array(Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0)).buffer)
 
@@ -86,10 +90,11 @@ const stepCache = new WeakMap<SketchEvent, { events: SketchEvent[]; result: Sket
 
 /** Lists the steps of which at least two workers have finite sketches, ascending. */
 export function listSketchedSteps(events: Iterable<MetricEvent>): SketchedStep[] {
-  const byStep = new Map<number, SketchEvent[]>()
+  const eventsByStep = new Map<number, SketchEvent[]>()
   for (const event of events)
-    if (event.type === 'sketch') byStep.set(event.step, [event, ...(byStep.get(event.step) ?? [])])
-  return [...byStep]
+    if (event.type === 'sketch')
+      eventsByStep.set(event.step, [event, ...(eventsByStep.get(event.step) ?? [])])
+  return [...eventsByStep]
     .sort(([a], [b]) => a - b)
     .flatMap(([step, stepEvents]) => measureStep(step, stepEvents))
 }
@@ -122,4 +127,4 @@ function measureStep(step: number, events: SketchEvent[]): SketchedStep[] {
 
 /** Lists the disagreement at each sketched step without the sketches themselves, for files. */
 export const listDisagreements = (events: Iterable<MetricEvent>) =>
-  listSketchedSteps(events).map(({ workers, ...figures }) => figures)
+  listSketchedSteps(events).map(({ workers, ...disagreement }) => disagreement)

@@ -60,7 +60,7 @@ export interface AutomationLink {
   peer: string
   sent: ByteCount
   received: ByteCount
-  /** The payload, split by what the vectors hold. */
+  /** The bytes of the vectors that training sends, split by what the vectors hold. */
   sentByKind: PayloadByKind
   receivedByKind: PayloadByKind
   /**

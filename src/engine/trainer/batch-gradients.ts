@@ -64,8 +64,8 @@ export class BatchGradients {
     const { config, communicator, randomness, batches } = this.options
     const batch = batches.take()
     const dpSgd = findDpSgd(config)
-    // The fraction of the noise that this worker adds. It is below 1 if the workers share the
-    // noise.
+    // The fraction of the noise's standard deviation that this worker adds. It is below 1 if the
+    // workers share the noise, because secure aggregation reveals only their sum.
     const noiseShare = dpSgd ? computeNoiseShare(config, communicator.size) : 1
     if (dpSgd) {
       await computeNoisyGradient(runner, parameters, batch, gradient, {

@@ -46,6 +46,7 @@ export class MetricReporter {
     // worker that was cut off and trained on alone has used more batches than the run has steps.
     const batchesUsed = Math.max(step + 1, findDpSgd(config) ? (batches.takenCount ?? 0) : 0)
     const dpBatchesPerPass = findDpSgd(config) && batches.batchesPerPass
+    // `waitedFor` is the rank of the worker whose message ended the last wait, or null.
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
       onEvent({
@@ -88,8 +89,7 @@ export class MetricReporter {
     if (averaged) onInsight?.({ type: 'models', rank: worker, step, ...averaged.models })
   }
 
-  /** @param averaged parameters of the averaged model */
-  reportFinished(steps: number, averaged: Float32Array): void {
+  reportFinished(steps: number, averagedParameters: Float32Array): void {
     const { worker, config, batches, classCounts, datasetCopy, communicator, onEvent } =
       this.options
     const seconds = this.counters.seconds()
@@ -102,9 +102,15 @@ export class MetricReporter {
       type: 'finished',
       rank: worker,
       steps,
-      parameters: averaged.length,
+      parameters: averagedParameters.length,
       parametersSha256: bytesToHex(
-        sha256(new Uint8Array(averaged.buffer, averaged.byteOffset, averaged.byteLength)),
+        sha256(
+          new Uint8Array(
+            averagedParameters.buffer,
+            averagedParameters.byteOffset,
+            averagedParameters.byteLength,
+          ),
+        ),
       ),
       sentBytes: this.counters.sent(),
       serverScalars: this.counters.totals().serverScalars,
@@ -115,6 +121,7 @@ export class MetricReporter {
       ...(classCounts &&
         !getDataTraits(config).isPrivate && { mainClasses: findMainClasses(classCounts) }),
       ...(datasetCopy && { datasetCopy }),
+      /** `otherMs` is the time spent in pauses and evaluations. */
       imagesPerSecond:
         (steps * activeShare * batches.imagesPerStep) / (seconds - this.counters.otherMs / 1000),
       seconds,

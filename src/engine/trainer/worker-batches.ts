@@ -1,6 +1,6 @@
 /*
- * What a worker takes from its shard: batches, and the samples for calibration, whitening and the
- * page.
+ * What a worker takes from its shard: training batches, and samples of its examples. The samples
+ * serve to calibrate BatchNorm's statistics, to whiten the input, and as previews on the page.
  */
 
 import { findAlgorithm } from '../algorithms/index.ts'
@@ -58,7 +58,7 @@ export class WorkerBatches {
     private readonly worker: number,
     private readonly data: WorkerData,
   ) {
-    const { positions } = buildBaseModel(config, data)
+    const { positions: contextLength } = buildBaseModel(config, data)
     this.shard = insertCanary(
       config,
       worker,
@@ -76,13 +76,13 @@ export class WorkerBatches {
       augment: config.augment && !getModality(config).whyNot.pixelSettings,
       canFlip: config.mirroring !== 'none' && data.canFlip,
       /** Only a text model predicts at several positions, and this is its context length. */
-      context: positions > 1 ? positions : undefined,
+      context: contextLength > 1 ? contextLength : undefined,
       oncePerPass: findDpSgd(config) !== null && mayDifferInSize(config),
     }
   }
 
-  /** @param savedPosition where a restored worker was in its batches */
-  createTrainerOptions(definition: AlgorithmDefinition, savedPosition?: WorkerState['batches']) {
+  /** @param savedBatchState where a restored worker was in its batches */
+  createTrainerOptions(definition: AlgorithmDefinition, savedBatchState?: WorkerState['batches']) {
     const { config, data, batchOptions } = this
     const createStream = (seed: number) =>
       new BatchStream(this.shard, data.table, { ...batchOptions, seed }, data.shardSize)
@@ -107,7 +107,7 @@ export class WorkerBatches {
       }
     }
     const batches = createStream(config.seed)
-    if (savedPosition) batches.restore(savedPosition)
+    if (savedBatchState) batches.restore(savedBatchState)
     return { ...commonOptions, batches }
   }
 
@@ -124,15 +124,16 @@ export class WorkerBatches {
   }
 
   /**
-   * Returns the examples that the page shows: `strip` from the test set, and `own` from the shard.
-   * `data.shown` can replace their images, or is null if nothing may be shown.
+   * Returns the examples that the page shows: `strip`, a row of images from the test set, and `own`
+   * from this worker's shard. `data.shown` can replace their images, or is null if nothing may be
+   * shown.
    */
   listPreviewExamples(): { strip: Examples; own: Examples } {
     const { shown, test } = this.data
-    const select = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
+    const select = (part: 'test' | 'shard', { images, labels }: Examples, indices: number[]) =>
       selectExamples(
         { images: shown?.[part].images ?? images, labels },
-        shown === null ? [] : positions,
+        shown === null ? [] : indices,
       )
     return {
       strip: select('test', test, this.previewIndices),
@@ -148,13 +149,14 @@ export class WorkerBatches {
           sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0),
         )
       : selectExamples(this.shard, this.samplePositions(WHITENING_IMAGES))
+    // Each image has a crop of three numbers, and zeros leave the image as it is.
     return computePatchMoments(
       { bytes: images, crops: new Int8Array(labels.length * 3), table },
       imageShape,
     )
   }
 
-  private samplePositions(count: number): number[] {
-    return sampleUniformly(this.shard.labels, count, this.config.seed, this.worker)
+  private samplePositions(sampleSize: number): number[] {
+    return sampleUniformly(this.shard.labels, sampleSize, this.config.seed, this.worker)
   }
 }

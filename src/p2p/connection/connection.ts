@@ -19,8 +19,8 @@ export interface PeerServerAddress {
 export interface ConnectionSettings {
   server: PeerServerAddress
   /**
-   * True for the PeerServer that belongs to the pages. Only their visitors can find its rooms;
-   * other PeerServers may serve anybody.
+   * True for the PeerServer at the same address as the lab's pages. Only the visitors of those
+   * pages can find its rooms; other PeerServers may serve anybody.
    */
   own: boolean
   iceServers: RTCIceServer[]
@@ -28,7 +28,7 @@ export interface ConnectionSettings {
   problems: ConfigIssue[]
 }
 
-/** More than a browser would use. */
+/** Further ICE servers in a URL are ignored. A browser would not use that many. */
 const MAX_ICE_SERVERS = 10
 const HTTP_PORT = 80
 const HTTPS_PORT = 443
@@ -62,22 +62,23 @@ export function resolveConnection(address: URL, settings: LabSettings): Connecti
   const query = address.searchParams
   const peerText = query.get('peer')
   const secureText = query.get('secure')
-  const urlServer = peerText
+  const serverFromUrl = peerText
     ? reportIfInvalid('peer', peerText, parsePeerServerLocation(peerText), PEER_SERVER_SYNTAX)
     : null
-  const urlSecure =
+  const secureFromUrl =
     secureText === null
       ? null
       : reportIfInvalid('secure', secureText, parseBoolean(secureText), 'true or false')
-  const urlIceServers = query
+  const iceServersFromUrl = query
     .getAll('ice')
     .slice(0, MAX_ICE_SERVERS)
     .flatMap((text) => reportIfInvalid('ice', text, parseIceServer(text), ICE_SERVER_SYNTAX) ?? [])
 
   const isPageSecure = address.protocol === 'https:'
-  const customServer = urlServer ?? (settings.peer ? parsePeerServerLocation(settings.peer) : null)
+  const customServer =
+    serverFromUrl ?? (settings.peer ? parsePeerServerLocation(settings.peer) : null)
   // `secure` in the settings applies only to the server in the settings.
-  const secure = urlSecure ?? (urlServer ? null : settings.secure) ?? isPageSecure
+  const secure = secureFromUrl ?? (serverFromUrl ? null : settings.secure) ?? isPageSecure
   const server = customServer ?? {
     host: address.hostname,
     port: address.port ? Number(address.port) : null,
@@ -87,8 +88,8 @@ export function resolveConnection(address: URL, settings: LabSettings): Connecti
     server: { ...server, port: server.port ?? (secure ? HTTPS_PORT : HTTP_PORT), secure },
     own: customServer === null,
     iceServers:
-      urlIceServers.length > 0
-        ? urlIceServers
+      iceServersFromUrl.length > 0
+        ? iceServersFromUrl
         : (settings.ice ?? []).flatMap((text) => parseIceServer(text) ?? []),
     problems,
   }

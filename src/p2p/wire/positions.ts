@@ -7,8 +7,8 @@ import { chooseRiceCoding, readRice, writeRice } from './rice.ts'
 import { countVarintBytes, readVarints, writeVarints } from './varint.ts'
 
 /**
- * How the positions of a sparse message are written. `shift` is Rice's parameter, or 0 for other
- * codecs.
+ * How the positions of a sparse message are written. `shift` is Rice's parameter, or 0 for the
+ * other codes. `bytes` is the length of the encoded positions.
  */
 export interface PositionCoding {
   name: 'bitmap' | 'varint' | 'rice'
@@ -18,12 +18,15 @@ export interface PositionCoding {
 
 /**
  * Returns the shortest way to write the positions, or null if they are not strictly ascending and
- * below `size`.
+ * below `vectorLength`.
  */
-export function choosePositionCoding(positions: Uint32Array, size: number): PositionCoding | null {
-  const varintBytes = countVarintBytes(positions, size)
+export function choosePositionCoding(
+  positions: Uint32Array,
+  vectorLength: number,
+): PositionCoding | null {
+  const varintBytes = countVarintBytes(positions, vectorLength)
   if (varintBytes === null) return null
-  const bitmap: PositionCoding = { name: 'bitmap', shift: 0, bytes: countBitmapBytes(size) }
+  const bitmap: PositionCoding = { name: 'bitmap', shift: 0, bytes: countBitmapBytes(vectorLength) }
   const varint: PositionCoding = { name: 'varint', shift: 0, bytes: varintBytes }
   const rice: PositionCoding = { name: 'rice', ...chooseRiceCoding(positions) }
   return [bitmap, varint, rice].reduce((best, candidate) =>
@@ -50,7 +53,7 @@ export function writePositions(
 }
 
 /**
- * Returns `count` strictly ascending positions below `size`, or null if the bytes are anything
+ * Returns `count` strictly ascending positions below `vectorLength`, or null if the bytes are anything
  * else.
  */
 export function readPositions(
@@ -58,24 +61,24 @@ export function readPositions(
   shift: number,
   bytes: Uint8Array,
   count: number,
-  size: number,
+  vectorLength: number,
 ): Uint32Array | null {
   if (name !== 'rice' && shift !== 0) return null
   switch (name) {
     case 'bitmap':
-      return readBitmap(bytes, count, size)
+      return readBitmap(bytes, count, vectorLength)
     case 'varint':
-      return readVarints(bytes, count, size)
+      return readVarints(bytes, count, vectorLength)
     case 'rice':
-      return readRice(bytes, count, size, shift)
+      return readRice(bytes, count, vectorLength, shift)
     default:
       name satisfies never
       return null
   }
 }
 
-function countBitmapBytes(size: number): number {
-  return Math.ceil(size / 8)
+function countBitmapBytes(vectorLength: number): number {
+  return Math.ceil(vectorLength / 8)
 }
 
 function writeBitmap(bytes: Uint8Array, positions: Uint32Array): void {
@@ -83,11 +86,11 @@ function writeBitmap(bytes: Uint8Array, positions: Uint32Array): void {
 }
 
 /**
- * Returns the positions, or null if the map does not have exactly `size` bits with `count` of them
+ * Returns the positions, or null if the map does not have exactly `vectorLength` bits with `count` of them
  * set.
  */
-function readBitmap(bytes: Uint8Array, count: number, size: number): Uint32Array | null {
-  if (bytes.length !== countBitmapBytes(size)) return null
+function readBitmap(bytes: Uint8Array, count: number, vectorLength: number): Uint32Array | null {
+  if (bytes.length !== countBitmapBytes(vectorLength)) return null
   const positions = new Uint32Array(count)
   let foundCount = 0
   for (let byteIndex = 0; byteIndex < bytes.length; byteIndex++) {
@@ -97,5 +100,7 @@ function readBitmap(bytes: Uint8Array, count: number, size: number): Uint32Array
       positions[foundCount++] = 8 * byteIndex + 31 - Math.clz32(bits & -bits)
     }
   }
-  return foundCount === count && (count === 0 || positions[count - 1] < size) ? positions : null
+  return foundCount === count && (count === 0 || positions[count - 1] < vectorLength)
+    ? positions
+    : null
 }

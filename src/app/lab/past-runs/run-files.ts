@@ -71,8 +71,8 @@ export async function readRunFile(
 ): Promise<{ checkpoint: Checkpoint; metrics: MetricsStore }> {
   try {
     const checkpoint = await readCheckpoint(file)
-    // `metrics` holds the packed history of a browser's checkpoint. In one without that history, it
-    // is a number, and `events` has the latest metrics.
+    // In a checkpoint from a browser, `checkpoint.metrics` holds the compressed history of all
+    // metrics. In other checkpoints it is a number, and `events` has only the latest metrics.
     if (typeof checkpoint.metrics !== 'number')
       return { checkpoint, metrics: (await readMetrics(new Blob([checkpoint.metrics]))).metrics }
     const metrics = new MetricsStore()
@@ -102,14 +102,14 @@ export async function importRun(file: File): Promise<void> {
     const storedRun = useStoredRuns.getState().runs?.find(({ id }) => id === header.run)
     const run = storedRun ?? toImportedRun(header, metrics, file.lastModified)
     // Metrics files have no predictions, but a run that is stored already may have some.
-    const insight = storedRun ? await loadInsight(storedRun) : null
+    const storedPredictions = storedRun ? await loadInsight(storedRun) : null
     if (isTruncated) addToLog('warning', pastRunTexts.storedRuns.cutOff(file.name))
-    // Packing a long run takes seconds, so the recording opens before that is done.
-    const storing = storedRun ? null : storeRun(run, metrics, null)
+    // Compressing a long run for storage takes seconds, so the recording opens before that is done.
+    const pendingStore = storedRun ? null : storeRun(run, metrics, null)
     try {
-      openAndPlayReplay(run, metrics, insight)
+      openAndPlayReplay(run, metrics, storedPredictions)
     } finally {
-      await storing
+      await pendingStore
       addToLog('info', pastRunTexts.storedRuns.imported(run.name))
     }
   } catch (error) {

@@ -19,8 +19,8 @@ const IDLE_MEASURE_INTERVAL_MS = 5_000
 const ICE_GATHERING_INTERVAL_MS = 15_000
 
 /**
- * Keeps the store up to date on how this tab reaches the other tabs. While the dialog is open, this
- * tab also tries to connect to every other tab of the room.
+ * Keeps the page's store (`useLab`) up to date on how this tab reaches the other tabs. While the
+ * dialog is open, this tab also tries to connect to every other tab of the room.
  */
 export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void {
   const lastByteCounts = new Map<PeerId, { total: number; atMs: number }>()
@@ -50,7 +50,7 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
     for (const { peer, reason } of unreachablePeers)
       if (peer !== null) peers.push({ peer, reason, route: null, bytesPerSecond: 0 })
     const { signaling, phase, tabs } = room.getState()
-    const device = {
+    const deviceStatus = {
       server: signaling,
       reason: phase === 'joining' ? (unreachablePeers.at(-1)?.reason ?? null) : null,
       otherTabCount: new Set([
@@ -69,7 +69,7 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
       addresses: candidateKinds,
     }
     useLab.setState(({ connectivity }) => ({
-      connectivity: reuseIfEqual(connectivity, { device, peers }),
+      connectivity: reuseIfEqual(connectivity, { device: deviceStatus, peers }),
     }))
   }
 
@@ -92,15 +92,15 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
     void measure()
   }, MEASURE_INTERVAL_MS)
   useLab.subscribe(
-    ({ isConnectionHelpOpen }, before) =>
-      isConnectionHelpOpen !== before.isConnectionHelpOpen &&
+    ({ isConnectionHelpOpen }, previousState) =>
+      isConnectionHelpOpen !== previousState.isConnectionHelpOpen &&
       room.setDialingAllTabs(isConnectionHelpOpen),
   )
 }
 
 const ICE_GATHERING_TIMEOUT_MS = 10_000
 /** Error code “Unauthorized” of a TURN server (RFC 8489, section 14.8). */
-const UNAUTHORIZED = 401
+const TURN_UNAUTHORIZED_CODE = 401
 
 /**
  * Gathers ICE candidates, as the browser does for every connection, and returns which kinds this
@@ -119,14 +119,15 @@ async function gatherIceCandidates(iceServers: RTCIceServer[]): Promise<IceCandi
     connection.addEventListener('icecandidate', ({ candidate }) => {
       if (!candidate) return resolve()
       if (candidate.type === 'host') candidateKinds.hasLocal = true
-      // The lab's own STUN server sees a loopback address, which only serves this computer.
+      // `srflx` is the address that a STUN server sees. The lab's own STUN server may see a
+      // loopback address, which only serves this computer.
       if (candidate.type === 'srflx' && !LOOPBACK_HOST_PATTERN.test(candidate.address ?? ''))
         candidateKinds.hasPublic = true
       if (candidate.type === 'relay') candidateKinds.hasRelayed = true
     })
   })
   connection.addEventListener('icecandidateerror', ({ errorCode }) => {
-    if (errorCode === UNAUTHORIZED) candidateKinds.isRelayLoginRefused = true
+    if (errorCode === TURN_UNAUTHORIZED_CODE) candidateKinds.isRelayLoginRefused = true
   })
   try {
     connection.createDataChannel('')

@@ -20,7 +20,7 @@ import {
   type BackendChoice,
   computeMean,
   computePrivacyBudget,
-  DIVERGED,
+  DIVERGED_MESSAGE,
   describePrivacyCaveats,
   findAlgorithm,
   findPartnerKind,
@@ -50,16 +50,18 @@ export interface RunFigures {
   /** number of gradient steps of the worker that came furthest */
   steps: number
   seconds: number
-  /** results of the last evaluation, as fractions; null before the first */
+  /** the accuracies of the last evaluation, as fractions; null before the first evaluation */
   accuracy: Scores | null
   /**
-   * the same for the loss in nats, of which the worst is the highest; absent in runs that earlier
-   * versions have stored
+   * the loss of the last evaluation in nats, whose `worst` is the highest; absent in runs that
+   * earlier versions have stored
    */
   loss?: Scores | null
   /** the results of a regression. Its `accuracy` is then R², clamped to at least 0. */
   regression?: RunResult['regression']
-  /** payload and framing that a worker has sent, as the mean over the workers */
+  /**
+   * the bytes of vectors and message headers that a worker has sent, as the mean over the workers
+   */
   sentBytes: number
   /**
    * what a server would have received from all workers or clients, known once they have finished;
@@ -77,7 +79,7 @@ export interface StoredRun extends Pick<ShownRun, 'notes'> {
   end: RunEnd
   /** set if a run of several tabs was stored together with a checkpoint, before its end */
   wasUnderWay?: boolean
-  /** why it failed */
+  /** why the run failed; empty if it did not */
   message: string
   /**
    * when it ended, in milliseconds since the Unix epoch; for an imported file, when that was
@@ -318,4 +320,4 @@ export function listSecondaryMetrics({
  * failure message.
  */
 export const hasDiverged = ({ end, message }: Pick<StoredRun, 'end' | 'message'>): boolean =>
-  end === 'failed' && message.includes(DIVERGED)
+  end === 'failed' && message.includes(DIVERGED_MESSAGE)

@@ -1,6 +1,6 @@
 /*
- * The messages that an embedded page posts to its parent page (docs/guides/hosting.md). It accepts
- * no messages from there.
+ * The messages that the lab posts to its parent page when it is embedded in another site
+ * (docs/guides/hosting.md). The lab accepts no messages from that page.
  */
 
 import { type RunSummary, summarizeRun } from '../../../cluster/index.ts'
@@ -8,16 +8,16 @@ import { isActive } from '../../base/state.ts'
 import { useLab } from '../../lab/store.ts'
 import { toRunEnd } from '../../record/past-runs/stored-run.ts'
 
-type Result = Pick<
+type RunResultFields = Pick<
   RunSummary,
   'status' | 'config' | 'steps' | 'accuracy' | 'sentBytes' | 'parametersSha256'
 >
 export type EmbedMessage = { schema: 'tabswarm/embed/1' } & (
   | { type: 'height'; height: number }
-  | ({ type: 'result' } & Result)
+  | ({ type: 'result' } & RunResultFields)
 )
 
-const schema = 'tabswarm/embed/1'
+const MESSAGE_SCHEMA = 'tabswarm/embed/1'
 
 /** Any origin may receive the messages, because they contain none of the reader's data. */
 const postToParent = (message: EmbedMessage) => window.parent.postMessage(message, '*')
@@ -26,7 +26,7 @@ const postToParent = (message: EmbedMessage) => window.parent.postMessage(messag
 export function postHeightChanges(element: HTMLElement): () => void {
   const observer = new ResizeObserver(() =>
     postToParent({
-      schema,
+      schema: MESSAGE_SCHEMA,
       type: 'height',
       height: Math.ceil(element.getBoundingClientRect().height),
     }),
@@ -52,7 +52,7 @@ export const postRunResults = (): (() => void) =>
       metrics.lastEvents(),
     )
     postToParent({
-      schema,
+      schema: MESSAGE_SCHEMA,
       type: 'result',
       status,
       config,

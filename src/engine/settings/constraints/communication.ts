@@ -1,8 +1,9 @@
 /*
  * Constraints on what workers send, and to whom. Each names settings, and has a function that
  * returns the reason why it applies to a run, or a falsy value. To drop a setting is to reset it to
- * its default. constraint.ts says whether that is an error, which differs between the form, flags
- * and programs.
+ * its default. `dropStrictlyIf` makes that an error for flags, files and programs, `dropIf` only
+ * for flags, and `dropLenientlyIf` never (constraint.ts). `algorithmLacks(test, text)` gives `text`
+ * as the reason if the run's algorithm fails the test.
  */
 
 import { canCompressDownlink } from '../../algorithms/compressed/updates.ts'

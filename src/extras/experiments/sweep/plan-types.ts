@@ -1,7 +1,7 @@
 /*
  * The plan of a sweep: a table whose rows are combinations of settings. A row has one candidate for
- * each combination of its tuned settings. A trial on held-out images chooses among them, and the
- * winner is then run with every seed.
+ * each combination of its tuned settings. Each candidate has a trial, which is a run that is scored
+ * on held-out images, and the candidate with the best trial is then run with every seed.
  */
 
 import type { ChangedDefault, RunConfig } from '../../../engine/index.ts'
@@ -26,18 +26,19 @@ export interface PlannedRow {
 }
 
 export interface TuningCandidate {
+  /** this candidate's values of the tuned settings */
   tuned: Settings
   trial: PlannedRun
   /** a run for each seed */
   runs: PlannedRun[]
   /**
-   * Set for workers that never communicate. They are judged by their local models, because the
-   * average of these says little.
+   * Set for workers that never communicate. The trial is then scored by the mean over their local
+   * models, because the accuracy of the averaged model says little.
    */
   score?: 'mean'
   /**
-   * Present at an edge of the grid. Plans the same candidate with the next learning rate beyond
-   * that edge.
+   * Present if the candidate has the lowest or highest of the tuned learning rates. Plans the same
+   * candidate with the next learning rate beyond that edge of the grid.
    */
   planNextCandidate?(): TuningCandidate | null
 }
@@ -50,8 +51,8 @@ export interface SweepPlan {
   /** the version whose defaults apply to everything that the file leaves out */
   defaults: number
   /**
-   * The settings that the file leaves out, and whose default has changed since `defaults`, or since
-   * the first version if that is the current one.
+   * The settings that the file leaves out, and whose default has changed since the version
+   * `defaults`. If `defaults` is the current version, the changes since version 1 are listed.
    */
   changedDefaults: ChangedDefault[]
 }

@@ -74,17 +74,17 @@ export function planSweep(
 
   const planner = new Planner(file, defaults, seeds)
   const rows = new Map<string, PlannedRow>()
-  const keys = new Set<string>()
+  const runKeys = new Set<string>()
   for (const combination of [...listCombinations(otherAxes), ...planner.planControls(otherAxes)]) {
     const entries = [...base, ...combination]
-    const row = planner.planRun(entries)
+    const rowRun = planner.planRun(entries)
     // Combinations that only differ in settings that the algorithm does not use are the same run.
-    if (!row || rows.has(JSON.stringify(row.settings))) continue
-    if (row.settings.control && keys.has(row.key)) continue
-    keys.add(row.key)
-    rows.set(JSON.stringify(row.settings), {
-      settings: row.settings,
-      candidates: planner.planGrid(row, entries),
+    if (!rowRun || rows.has(JSON.stringify(rowRun.settings))) continue
+    if (rowRun.settings.control && runKeys.has(rowRun.key)) continue
+    runKeys.add(rowRun.key)
+    rows.set(JSON.stringify(rowRun.settings), {
+      settings: rowRun.settings,
+      candidates: planner.planGrid(rowRun, entries),
     })
   }
   planner.issues.throwIfAny()
@@ -108,8 +108,8 @@ class Planner {
   private readonly options: ResolveOptions
   private readonly denseBaselineSettings: Draft
   /**
-   * Whether grids are extended beyond their edges. With the defaults of an earlier release, they
-   * are not.
+   * Whether a grid of tuned learning rates may be extended beyond its edges. With the defaults of
+   * an earlier release, it may not.
    */
   private readonly growsGrids: boolean
 
@@ -119,13 +119,13 @@ class Planner {
     private readonly seeds: readonly SweepEntry[],
   ) {
     const { name, base, axes, data, imported } = file
-    const found = imported
+    const detectedValues = imported
       ? { ...data?.options.detectedValues, ...imported.detectedValues }
       : data?.options.detectedValues
     this.issues = new IssueCollector(name)
     this.options = {
       ...data?.options,
-      detectedValues: found,
+      detectedValues,
       version: defaults,
       frontEnd: 'sweep',
       isSimulated: true,
@@ -198,29 +198,31 @@ class Planner {
    * Returns the grid of a row: one candidate for each combination of tuned values that gives a
    * different trial.
    */
-  planGrid(row: PlannedRun, rowEntries: SweepEntry[]): TuningCandidate[] {
+  planGrid(rowRun: PlannedRun, rowEntries: SweepEntry[]): TuningCandidate[] {
     const grid = new Map<string, { candidate: TuningCandidate; entries: SweepEntry[] }>()
-    for (const values of listCombinations(this.file.tune)) {
-      const entries = [...rowEntries, ...values]
-      const candidate = this.planCandidate(row, entries)
+    for (const tunedEntries of listCombinations(this.file.tune)) {
+      const entries = [...rowEntries, ...tunedEntries]
+      const candidate = this.planCandidate(rowRun, entries)
       if (!candidate || grid.has(candidate.trial.key)) continue
       if (grid.size === 0) this.recordChangedDefaults(entries)
       grid.set(candidate.trial.key, { candidate, entries })
     }
-    const rates = [
+    const learningRates = [
       ...new Set([...grid.values()].map(({ candidate }) => Number(candidate.tuned.learningRate))),
     ].sort((a, b) => a - b)
     return [...grid.values()].map(({ candidate, entries }) => {
-      const withRate = (rate: number) =>
-        this.planCandidate(row, [
+      const planWithLearningRate = (rate: number) =>
+        this.planCandidate(rowRun, [
           ...entries,
           { place: this.file.name, draft: { learningRate: String(rate) } },
         ])
-      return this.growsGrids ? extendGrid(candidate, rates, withRate) : candidate
+      return this.growsGrids
+        ? extendGrid(candidate, learningRates, planWithLearningRate)
+        : candidate
     })
   }
 
-  private planCandidate(row: PlannedRun, entries: SweepEntry[]): TuningCandidate | null {
+  private planCandidate(rowRun: PlannedRun, entries: SweepEntry[]): TuningCandidate | null {
     const { seeds } = this
     const { tune, trialLength } = this.file
     const resultOverrides: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
@@ -230,14 +232,16 @@ class Planner {
     const trialOverrides = runs[0] && trialLength && shortenToTrial(runs[0].config, trialLength)
     const trial = this.planRun(
       [...entries, ...seeds.slice(0, 1)],
-      tune.length > 0 ? { heldOutImages: countHeldOut(row.config), ...trialOverrides } : {},
+      tune.length > 0
+        ? { heldOutImages: formatHeldOutCount(rowRun.config), ...trialOverrides }
+        : {},
     )
     if (!trial || !runs.every((run) => run !== null)) return null
     // A shortened trial takes the settings of the full run, so that it still matches a row that
     // varies the number of steps.
     const { settings } = trialOverrides ? runs[0] : trial
     const tuned = Object.fromEntries(
-      Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)),
+      Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in rowRun.settings)),
     )
     const workersTrainAlone = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
     return {
@@ -311,9 +315,9 @@ export const listPlanKeys = ({ rows }: SweepPlan): string[] =>
     candidates.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]),
   )
 
-/** The length of a trial, in place of that of its run. */
-function shortenToTrial({ steps, rounds }: RunConfig, share: number): Draft {
-  return { [rounds > 0 ? 'rounds' : 'steps']: String(Math.ceil(share * steps)) }
+/** Returns the setting that shortens a run to this fraction of its length, for a trial. */
+function shortenToTrial({ steps, rounds }: RunConfig, trialFraction: number): Draft {
+  return { [rounds > 0 ? 'rounds' : 'steps']: String(Math.ceil(trialFraction * steps)) }
 }
 
 /**
@@ -321,16 +325,19 @@ function shortenToTrial({ steps, rounds }: RunConfig, share: number): Draft {
  * @param dataHash a hash of the user's own data, if the run has any
  */
 export function computeRunKey(config: RunConfig, dataHash?: string): string {
-  return bytesToHex(sha256(utf8ToBytes(sortedJson(getRunIdentity(config, dataHash))))).slice(0, 32)
+  return bytesToHex(sha256(utf8ToBytes(toSortedJson(getRunIdentity(config, dataHash))))).slice(
+    0,
+    32,
+  )
 }
 
-function sortedJson(value: unknown): string {
+function toSortedJson(value: unknown): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return `{${entries.map(([name, part]) => `${JSON.stringify(name)}:${sortedJson(part)}`).join()}}`
+  return `{${entries.map(([name, part]) => `${JSON.stringify(name)}:${toSortedJson(part)}`).join()}}`
 }
 
-const countHeldOut = ({ trainImages, heldOutImages }: RunConfig) =>
+const formatHeldOutCount = ({ trainImages, heldOutImages }: RunConfig) =>
   String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
@@ -352,7 +359,10 @@ function pickSettings(
   )
 }
 
-/** Replaces a file's content in the settings by its name, after which the row is called. */
+/**
+ * Replaces a setting that holds a file's content by the file's name, so that the row is named after
+ * the file. An entry's `written` has the setting as the sweep file spells it.
+ */
 function withFileNames(settings: Settings, entries: readonly SweepEntry[]): Settings {
   const renamed = { ...settings }
   for (const { draft, written } of entries) {
@@ -415,7 +425,11 @@ class IssueCollector {
  * Refuses settings that no run uses, because they must be a mistake. In `base`, only
  * hyperparameters are checked.
  */
-function refuseUnusedSettings(axes: Axis[], base: SweepEntry[], used: ReadonlySet<string>): void {
+function refuseUnusedSettings(
+  axes: Axis[],
+  base: SweepEntry[],
+  usedPaths: ReadonlySet<string>,
+): void {
   const isHyperparameter = (path: string) => path.includes('.') && !path.endsWith('.id')
   const entries = [
     ...axes.flatMap(({ options }) => options),
@@ -423,7 +437,7 @@ function refuseUnusedSettings(axes: Axis[], base: SweepEntry[], used: ReadonlySe
   ]
   const issues = entries.flatMap(({ place, draft }) =>
     Object.keys(draft)
-      .filter((path) => !used.has(path))
+      .filter((path) => !usedPaths.has(path))
       .map((path) => ({
         field: place,
         message: `got ${draft[path]}, but no algorithm of the sweep has a use for ${path}`,

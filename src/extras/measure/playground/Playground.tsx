@@ -25,6 +25,8 @@ import {
   topologyLabels,
 } from './scenes.ts'
 
+const URL_UPDATE_DELAY_MS = 400
+
 const presetTitles = Object.fromEntries(
   Object.entries(playgroundPresets).map(([name, { title }]) => [name, title]),
 ) as Record<Scene['show'], string>
@@ -41,8 +43,8 @@ export function Playground() {
     setStep(playgroundPresets[presetName].initialStep)
   }
   const bowls = createBowlProblem(scene)
-  // Skew scales all minima. Dragging stores their current positions with a skew of 1, so that the
-  // others stay in place.
+  // The setting `skew` scales the positions of all minima. Dragging one minimum stores all current
+  // positions with a skew of 1, so that the other minima stay in place.
   const moveMinimum = (rank: number, [x, y]: PlanePoint) =>
     updateScene({
       skew: 1,
@@ -122,6 +124,7 @@ function clampToExtent(value: number, extent: number): number {
 }
 
 function formatSliderValue(name: keyof typeof playgroundSliders, value: number): string {
+  // `dropped` is the number of entries that top-k compression leaves out.
   if (name !== 'dropped') return `${value}`
   return value ? `top ${PLAYGROUND_DIMENSION - value} of ${PLAYGROUND_DIMENSION}` : 'none'
 }
@@ -157,7 +160,10 @@ function usePlaygroundRuns(scene: Scene): PlaygroundRun[] {
         .map((algorithm) => runPlaygroundAlgorithm(scene, algorithm)),
     ).then((newRuns) => isCurrent && setRuns(newRuns))
     // Safari allows only 100 history changes in 30 seconds, and a slider makes more.
-    const timer = setTimeout(() => history.replaceState(null, '', toSceneQuery(scene)), 400)
+    const timer = setTimeout(
+      () => history.replaceState(null, '', toSceneQuery(scene)),
+      URL_UPDATE_DELAY_MS,
+    )
     return () => {
       isCurrent = false
       clearTimeout(timer)

@@ -15,7 +15,7 @@ export type CaseFile =
   | { kind: 'trajectory'; file: string; json: unknown }
   | { kind: 'model'; folder: string }
 
-/** A file that is no reference case. */
+/** Thrown for a file that cannot be read as a reference case. */
 class CaseError extends Error {
   readonly kind = 'reference'
 }

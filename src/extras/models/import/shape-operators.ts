@@ -58,8 +58,10 @@ function reshapeValue(x: Value, shape: number[]): Value {
   )
     throw createOperandError(x)
   // A parameter may only gain or lose axes of size 1.
-  const longAxes = x.axes.filter((_, axis) => isNonSingleton(inputShape[axis]))
-  const axes = shape.map((size) => (isNonSingleton(size) ? (longAxes.shift() ?? null) : null))
+  const nonSingletonAxes = x.axes.filter((_, axis) => isNonSingleton(inputShape[axis]))
+  const axes = shape.map((size) =>
+    isNonSingleton(size) ? (nonSingletonAxes.shift() ?? null) : null,
+  )
   return { ...x, shape, axes }
 }
 
@@ -97,10 +99,15 @@ function sliceAxis(
     )
   if (x.kind !== 'activation') throw createOperandError(x)
   const { writer } = context
-  const neighbors = splitAroundAxis(x, axis)
-  const outerSize = multiplySizes(neighbors.outer)
-  const innerSize = multiplySizes(neighbors.inner)
-  const { wire } = writer.arrange(x, [...neighbors.outer, ...x.axes[axis], ...neighbors.inner])
+  // These are the dimensions that lie outside and inside of this axis in memory.
+  const surroundingDimensions = splitAroundAxis(x, axis)
+  const outerSize = multiplySizes(surroundingDimensions.outer)
+  const innerSize = multiplySizes(surroundingDimensions.inner)
+  const { wire } = writer.arrange(x, [
+    ...surroundingDimensions.outer,
+    ...x.axes[axis],
+    ...surroundingDimensions.inner,
+  ])
   // Views the wire with `shape`, and takes a strided slice of it.
   const crop = (shape: number[], start: number[], step: number[], croppedShape: number[]) =>
     writer.add({
@@ -130,7 +137,7 @@ function sliceAxis(
       [1, step, 1],
       [outerSize, length, innerSize],
     )
-  return toActivation(resizeViewAxis(x, axis, length, sliceWire, neighbors), x)
+  return toActivation(resizeViewAxis(x, axis, length, sliceWire, surroundingDimensions), x)
 }
 
 /**
@@ -139,21 +146,21 @@ function sliceAxis(
  */
 export function concatenateWires(writer: StepWriter, wires: number[]): number {
   const firstStep = writer.getStep(writer.skipReshape(wires[0]))
-  let columns = 0
+  let columnCount = 0
   const isNextSlice = (wire: number) => {
     const step = writer.getStep(writer.skipReshape(wire))
     if (
       step?.op !== 'crop' ||
       String(step.shape) !== String(writer.getShape(wire)) ||
-      String(step.start) !== `0,${columns}`
+      String(step.start) !== `0,${columnCount}`
     )
       return false
-    columns += step.shape[1]
+    columnCount += step.shape[1]
     return writer.skipReshape(step.from[0]) === writer.skipReshape(firstStep?.from[0] ?? 0)
   }
-  const coversSource =
-    firstStep && wires.every(isNextSlice) && writer.getShape(firstStep.from[0])[1] === columns
-  return coversSource ? firstStep.from[0] : writer.add({ op: 'concat', from: wires })
+  const slicesCoverWholeWire =
+    firstStep && wires.every(isNextSlice) && writer.getShape(firstStep.from[0])[1] === columnCount
+  return slicesCoverWholeWire ? firstStep.from[0] : writer.add({ op: 'concat', from: wires })
 }
 
 function translateConcat(context: NodeContext): Value {
@@ -186,22 +193,22 @@ function translateConcat(context: NodeContext): Value {
     }
   const { writer } = context
   const views = parts.map((_, i) => context.getActivation(i))
-  const neighbors = splitAroundAxis(views[0], axis)
+  const surroundingDimensions = splitAroundAxis(views[0], axis)
   const wires = views.map((view) => {
     // All parts get the first one's memory order. 'own' marks the place of the concatenated axis.
     const wire = writer.arrangeLike(
       views[0],
-      [...neighbors.outer, 'own', ...neighbors.inner],
+      [...surroundingDimensions.outer, 'own', ...surroundingDimensions.inner],
       view,
       axis,
     )
     return writer.reshape(wire, [
-      multiplySizes(neighbors.outer),
-      getViewShape(view)[axis] * multiplySizes(neighbors.inner),
+      multiplySizes(surroundingDimensions.outer),
+      getViewShape(view)[axis] * multiplySizes(surroundingDimensions.inner),
     ])
   })
   return toActivation(
-    resizeViewAxis(views[0], axis, length, concatenateWires(writer, wires), neighbors),
+    resizeViewAxis(views[0], axis, length, concatenateWires(writer, wires), surroundingDimensions),
   )
 }
 

@@ -1,7 +1,8 @@
 /*
  * An ONNX graph says what a model computes, but not how it trains. This file finds that out from
- * the best source that a file has: the record of tabswarm_export.py, the signature that PyTorch's
- * default exporter writes, or else the graph alone.
+ * the best source that an ONNX file has: the training record that the lab's script
+ * tabswarm_export.py adds to it, the graph signature (a list of parameters and buffers) that
+ * PyTorch's default exporter writes, or else the graph alone.
  */
 
 import { z } from 'zod'
@@ -29,6 +30,9 @@ const recordSchema = z.object({
 export interface TrainingFacts {
   /** The names of the state_dict's tensors that the file contains. */
   stateDictNames: ReadonlySet<string>
+  /**
+   * The further names of tied tensors, each with the name in `stateDictNames` that it stands for.
+   */
   aliases: [alias: string, name: string][]
   isFrozen(tensor: string): boolean
   isInEval(batchNorm: OnnxNode, runningMean: string): boolean
@@ -45,7 +49,9 @@ export interface TrainingFacts {
   listNotes(steps: GraphStep[]): string[]
 }
 
-/** @throws LabError `model` whose message lacks its subject, the file's name */
+/**
+ * @throws LabError `model`, whose message is a phrase before which the caller puts the file's name
+ */
 export const findTrainingFacts = (file: OnnxFile): TrainingFacts =>
   file.trainingRecord ? readRecordedFacts(file.trainingRecord) : inferFactsFromGraph(file)
 
@@ -86,13 +92,13 @@ function inferFactsFromGraph(file: OnnxFile): TrainingFacts {
   const missingParameters = [...signatureKinds].flatMap(([name, kind]) =>
     kind === 'parameter' && !initializerNames.has(name) ? [name] : [],
   )
-  const optimizerChange = describeOptimizerChange(file, signatureKinds, missingParameters)
-  if (optimizerChange) throw createImportError(optimizerChange + advice)
+  const graphOptimization = describeGraphOptimization(file, signatureKinds, missingParameters)
+  if (graphOptimization) throw createImportError(graphOptimization + advice)
   // Without a signature, floats with axes count as parameters, and single numbers as buffers.
   const floatTensors = initializers.filter(
     ({ type, shape }) => !isIntegerType(type) && (isTorch || shape.length > 0),
   )
-  const kinds =
+  const kindByTensorName =
     signatureKinds.size > 0
       ? signatureKinds
       : new Map(
@@ -120,10 +126,12 @@ function inferFactsFromGraph(file: OnnxFile): TrainingFacts {
   ]
   return {
     stateDictNames: new Set(
-      [...initializerNames].filter((name) => kinds.has(name) && kinds.get(name) !== 'constant'),
+      [...initializerNames].filter(
+        (name) => kindByTensorName.has(name) && kindByTensorName.get(name) !== 'constant',
+      ),
     ),
     aliases: [],
-    isFrozen: (name) => kinds.get(name) !== 'parameter',
+    isFrozen: (name) => kindByTensorName.get(name) !== 'parameter',
     isInEval: (node) => !areAllInEval && wasInEval(node),
     areTiesKnown: signatureKinds.size > 0,
     advice,
@@ -158,7 +166,7 @@ function parseSignature({ signature }: OnnxFile): Map<string, string> {
  * graph gives the same predictions, but trains differently, and its weights would not fit the
  * original model.
  */
-function describeOptimizerChange(
+function describeGraphOptimization(
   { initializers, nodes }: OnnxFile,
   signatureKinds: ReadonlyMap<string, string>,
   missingParameters: string[],

@@ -71,7 +71,8 @@ type PartialPattern =
   | { kind: 'tokensWithClassToken'; token: Parameter; x: Activation; shape: number[] }
   | ({ kind: 'erf'; x: Activation } & PendingAffine)
   /**
-   * Uniform random numbers. With `keepProbability`, the dropout mask of those that are below that probability.
+   * A `mask` is a tensor of uniform random numbers. Once it has `keepProbability`, it is the
+   * dropout mask that says which of them are below that probability.
    */
   | { kind: 'mask'; shape: number[]; keepProbability?: number; factor: number }
   | { kind: 'probabilities'; x: Activation }
@@ -142,13 +143,13 @@ export function arrangeParameter(
     computeProduct(tensorAxes.map((axis) => tensor.shape[axis])) !== computeProduct(tensor.shape)
   )
     throw createImportError(`cannot take ${tensor.name} with the shape [${shape}]`)
-  const order = [
+  const permutation = [
     ...[...tensor.shape.keys()].filter((axis) => !tensorAxes.includes(axis)),
     ...tensorAxes,
   ]
-  return order.every((axis, i) => axis === i)
+  return permutation.every((axis, i) => axis === i)
     ? [tensor.name, tensor.shape]
-    : [tensor.name, tensor.shape, order]
+    : [tensor.name, tensor.shape, permutation]
 }
 
 /** The state that all nodes of one translation share. */
@@ -274,10 +275,11 @@ export class NodeContext {
 
   /**
    * Reads an attribute that is a list of numbers.
-   * @param input the index of the input that replaces the attribute in newer opsets
+   * @param inputIndex the index of the input that replaces the attribute in newer opsets
    */
-  readNumbers(name: string, input?: number): number[] | undefined {
-    if (input !== undefined && this.inputs[input]) return this.getConstant(input).values
+  readNumbers(name: string, inputIndex?: number): number[] | undefined {
+    if (inputIndex !== undefined && this.inputs[inputIndex])
+      return this.getConstant(inputIndex).values
     const value = this.node.attributes.get(name)
     if (value === undefined || Array.isArray(value)) return value
     if (typeof value === 'string')
@@ -285,8 +287,8 @@ export class NodeContext {
     return readTensorAsConstant(value).values
   }
 
-  readNumber(name: string, defaultValue: number, input?: number): number {
-    return this.readNumbers(name, input)?.[0] ?? defaultValue
+  readNumber(name: string, defaultValue: number, inputIndex?: number): number {
+    return this.readNumbers(name, inputIndex)?.[0] ?? defaultValue
   }
 
   /**

@@ -20,13 +20,17 @@ import { hasAdapters } from '../export/adapters.ts'
 const menuLabels = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
 
 const loadImporter = () => import('./imported-model.ts')
-const saveOnnx = async (name: string, trained: TrainedModel) =>
-  (await import('./save.ts')).saveOnnx(name, trained)
-const savePeft = async (name: string, trained: TrainedModel) =>
-  (await import('./save.ts')).savePeft(name, trained)
+const saveOnnx = async (name: string, trainedModel: TrainedModel) =>
+  (await import('./save.ts')).saveOnnx(name, trainedModel)
+const savePeft = async (name: string, trainedModel: TrainedModel) =>
+  (await import('./save.ts')).savePeft(name, trainedModel)
 const findOnnxFile = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
 
 export const modelsPage: PageExtra = {
+  /**
+   * Components that are inserted into named slots of the page. `whyNot.onnx` is the reason why
+   * models of this kind of data have no ONNX export, or null.
+   */
   parts: {
     importedModel: { Content: lazyExport(() => import('./ImportedModel.tsx'), 'ImportedModel') },
     modelExports: {

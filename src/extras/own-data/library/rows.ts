@@ -47,7 +47,7 @@ export function buildTableFromRows(
 ): Table {
   if (rows.length > MAX_TABLE_ROWS)
     throw createArgumentError(describeRow(MAX_TABLE_ROWS), 'one row more', `${MAX_TABLE_ROWS} rows`)
-  const names = new Set<string>()
+  const columnNames = new Set<string>()
   for (const [row, cells] of rows.entries()) {
     if (typeof cells !== 'object' || cells === null || isImageInput(cells))
       throw createArgumentError(
@@ -66,11 +66,11 @@ export function buildTableFromRows(
         cells.length,
         `${rows[0].length}, as in the first row; NaN or null is a missing cell`,
       )
-    for (const name of Object.keys(cells)) names.add(name)
-    if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_TABLE_CELLS)
+    for (const name of Object.keys(cells)) columnNames.add(name)
+    if (columnNames.size >= MAX_COLUMNS || columnNames.size * rows.length > MAX_TABLE_CELLS)
       throw createArgumentError(
         describeRow(row),
-        `${names.size} columns`,
+        `${columnNames.size} columns`,
         `${MAX_COLUMNS} columns with the label, and ${MAX_TABLE_CELLS} cells in all`,
       )
   }
@@ -85,19 +85,19 @@ export function buildTableFromRows(
     !cellOptions.missing?.includes(cell)
   const typedColumns: Column[] = []
   const builders: ReturnType<typeof createColumnBuilder>[] = []
-  for (const name of names) {
+  for (const name of columnNames) {
     const cells = collectCells(name)
     const describeCell = (row: number) => `${describeRow(row)}[${JSON.stringify(name)}]`
     const hasStrings = cells.some((cell) => typeof cell === 'string')
     // Words among numbers are a mistake of the program, which `buildTypedColumn` reports.
-    const isMixed =
+    const mixesWordsAndNumbers =
       hasStrings &&
       !findDeclaredType(name, cellOptions) &&
       cells.some((cell) => Number.isFinite(cell)) &&
       cells.some(isWord)
     const needsParsing =
       hasStrings || findDeclaredType(name, cellOptions) || cellOptions.missing?.length
-    if (cellOptions.isLegacy || isMixed || !needsParsing)
+    if (cellOptions.isLegacy || mixesWordsAndNumbers || !needsParsing)
       typedColumns.push(buildTypedColumn(name, cells, describeCell))
     else builders.push(fillColumnBuilder(name, cells, describeCell, cellOptions))
   }
@@ -106,20 +106,21 @@ export function buildTableFromRows(
     optionNames: libraryOptionNames,
   })
   const columnByName = new Map([...typedColumns, ...columns].map((column) => [column.name, column]))
-  const parsedColumns = columns.filter(
+  // `isTyped` marks a column whose type the user has declared.
+  const columnsParsedFromStrings = columns.filter(
     ({ name, isTyped, kind }) =>
       !isTyped &&
       (kind === 'number' || kind === 'date') &&
       collectCells(name).some((cell) => typeof cell === 'string' && cell !== ''),
   )
-  if (parsedColumns.length > 0)
+  if (columnsParsedFromStrings.length > 0)
     notes.push(
-      `Read the strings in ${formatNameList(parsedColumns.map(({ name }) => name))} as numbers or dates. For categories, use ${libraryOptionNames.types}.`,
+      `Read the strings in ${formatNameList(columnsParsedFromStrings.map(({ name }) => name))} as numbers or dates. For categories, use ${libraryOptionNames.types}.`,
     )
   return {
     name: 'the rows',
     rows: rows.length,
-    columns: [...names].flatMap((name) => columnByName.get(name) ?? []),
+    columns: [...columnNames].flatMap((name) => columnByName.get(name) ?? []),
     notes,
     isLegacy: cellOptions.isLegacy,
   }
@@ -134,7 +135,7 @@ export function fillColumnBuilder(
 ) {
   if (truncateName(name) === '')
     throw createArgumentError(describeRow(0), name, 'a column with a name')
-  const column = createColumnBuilder(name, { ...cellOptions, keep: [name] })
+  const builder = createColumnBuilder(name, { ...cellOptions, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
     const kind = classifyValue(cell)
@@ -144,11 +145,11 @@ export function fillColumnBuilder(
         cell,
         'a finite number, a string, a boolean or a Date; null if it is missing',
       )
-    if (kind === 'category') column.setCell(row, String(cell).trim())
-    else if (kind === 'date') column.setCell(row, { days: Number(cell) / DAY_MS })
-    else column.setCell(row, Number(cell))
+    if (kind === 'category') builder.setCell(row, String(cell).trim())
+    else if (kind === 'date') builder.setCell(row, { days: Number(cell) / DAY_MS })
+    else builder.setCell(row, Number(cell))
   }
-  return column
+  return builder
 }
 
 const DAY_MS = 86_400_000
@@ -173,9 +174,9 @@ export function buildTypedColumn(
 ): Column {
   if (truncateName(name) === '')
     throw createArgumentError(describeRow(0), name, 'a column with a name')
-  const first = cells.find((cell) => !isMissing(cell))
-  if (first === undefined) return { name, kind: 'text' }
-  const kind = classifyValue(first)
+  const firstPresentCell = cells.find((cell) => !isMissing(cell))
+  if (firstPresentCell === undefined) return { name, kind: 'text' }
+  const kind = classifyValue(firstPresentCell)
   const invalidIndex = cells.findIndex(
     (cell) =>
       !isMissing(cell) &&
@@ -197,6 +198,7 @@ export function buildTypedColumn(
         isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1),
       ),
     }
+  // A cell's code is the index of its category, or -1 if the cell is missing.
   const categories: string[] = []
   const codeByKey = new Map<string, number>()
   const assignCode = (cell: string) => {

@@ -1,7 +1,7 @@
 /*
  * Turns the images, texts or table that the user has added to the page into the examples of a run,
- * and divides them among simulated workers. "Friends" are simulated workers with generated
- * sketches.
+ * and divides them among simulated workers. "Friends" are simulated workers whose images are
+ * generated drawings. An owner is the person or site that an example comes from.
  */
 
 import type { LaunchRequest } from '../../../app/api/lab.ts'
@@ -40,7 +40,7 @@ interface ModalityHandler {
   buildOwnerShards(config: RunConfig): Examples[] | null
 }
 
-const handlers: Readonly<Record<UserData['presenceField'], ModalityHandler>> = {
+const handlerByModality: Readonly<Record<UserData['presenceField'], ModalityHandler>> = {
   pictures: {
     buildExamples: buildOwnImageExamples,
     buildOwnerShards(config) {
@@ -60,7 +60,8 @@ const handlers: Readonly<Record<UserData['presenceField'], ModalityHandler>> = {
   passages: { buildExamples: buildOwnTextExamples, buildOwnerShards: () => null },
 }
 
-const getHandler = (config: RunConfig) => handlers[getModality(config).userData.presenceField]
+const getHandler = (config: RunConfig) =>
+  handlerByModality[getModality(config).userData.presenceField]
 
 /** Returns this tab's examples for a run with own data: its images, its texts or its rows. */
 export const buildTabExamples = (config: RunConfig): Examples =>
@@ -88,10 +89,10 @@ export function buildSimulatedShards(config: RunConfig): Examples[] | undefined 
 }
 
 function listImageOwners({ classNames }: RunConfig): Uint32Array | undefined {
-  const names = listLabeledImages(classNames).map(({ bytes }) => ownerByImage.get(bytes))
-  const indexByName = new Map([...new Set(names)].map((name, index) => [name, index]))
+  const ownerNames = listLabeledImages(classNames).map(({ bytes }) => ownerByImage.get(bytes))
+  const indexByName = new Map([...new Set(ownerNames)].map((name, index) => [name, index]))
   return indexByName.size > 1
-    ? Uint32Array.from(names, (name) => indexByName.get(name) ?? 0)
+    ? Uint32Array.from(ownerNames, (name) => indexByName.get(name) ?? 0)
     : undefined
 }
 
@@ -128,7 +129,7 @@ export async function prepareOwnDataLaunch(
   launch: LaunchRequest,
   tab: Tab,
 ): Promise<LaunchRequest> {
-  const { simulated: isSimulated, kind, earlierShards } = launch
+  const { simulated: isSimulated, kind, earlierShards: earlierClassCounts } = launch
   let { config } = launch
   if (config.dataset === 'own-table' && kind === 'new' && (isSimulated || !tab.doAllTabsHaveShards))
     config = {
@@ -141,7 +142,7 @@ export async function prepareOwnDataLaunch(
     config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }
   if (!isSimulated) return { ...launch, config }
   const fullConfig = parseRunConfig(config)
-  if (earlierShards) checkSameExampleCount(fullConfig, sum(earlierShards.flat()))
+  if (earlierClassCounts) checkSameExampleCount(fullConfig, sum(earlierClassCounts.flat()))
   return { ...launch, config, userExamples: buildSimulatedShards(fullConfig) }
 }
 

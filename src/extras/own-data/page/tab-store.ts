@@ -18,32 +18,32 @@ import { addToLog } from '../../../app/api/lab.ts'
 import { estimateBytes } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
 
-const TAB_KEY = 'tabswarm-pictures'
+const TAB_ID_KEY = 'tabswarm-pictures'
 /** What a closed tab has stored is deleted after this time, when another tab opens. */
 const EXPIRY_MS = 24 * 60 * 60 * 1_000
 
-let ownId: Promise<string> | undefined
+let tabIdPromise: Promise<string> | undefined
 
 /**
  * Returns the id of this tab. A duplicated tab starts with the id of the original, which is still
  * open, so it gets a new id and finds nothing stored.
  */
 async function claimTabId(): Promise<string> {
-  const storedId = tabStorage.getItem(TAB_KEY)
+  const storedId = tabStorage.getItem(TAB_ID_KEY)
   if (storedId && (await tryLockId(storedId))) return storedId
   const id = bytesToHex(randomBytes(16))
-  tabStorage.setItem(TAB_KEY, id)
+  tabStorage.setItem(TAB_ID_KEY, id)
   await tryLockId(id)
   return id
 }
 
 /** Returns the name of the lock that a tab holds until its page closes. */
-const toLockName = (id: string) => `${TAB_KEY} ${id}`
+const toLockName = (id: string) => `${TAB_ID_KEY} ${id}`
 
 /** Reserves an id until the page closes. Returns false if another page has it. */
 const tryLockId = async (id: string): Promise<boolean> => (await takeLock(toLockName(id))) !== null
 
-const getTabId = (): Promise<string> => (ownId ??= claimTabId())
+const getTabId = (): Promise<string> => (tabIdPromise ??= claimTabId())
 
 interface Schema<Value> extends DBSchema {
   tabs: { key: string; value: Value & { keptAtMs: number } }
@@ -82,8 +82,8 @@ export class TabStore<Value extends object> {
   }
 
   /**
-   * Stores a value in place of the earlier one, or removes that if there is none. Tells the user
-   * once if the browser refuses it.
+   * Replaces the stored value, or removes it if `value` is null. Tells the user once if the browser
+   * refuses to store it.
    */
   async put(value: Value | null): Promise<void> {
     try {
@@ -124,7 +124,7 @@ export class TabStore<Value extends object> {
   }
 }
 
-export const storeNames = {
+export const databaseNames = {
   images: 'tabswarm-own-pictures',
   texts: 'tabswarm-own-texts',
   table: 'tabswarm-own-table',
@@ -136,7 +136,7 @@ export const storeNames = {
  */
 export async function hasStoredData(): Promise<boolean> {
   const values = await Promise.all(
-    Object.values(storeNames).map((name) =>
+    Object.values(databaseNames).map((name) =>
       new TabStore(name, '').get().catch(logIgnored('storage', 'looking for stored data')),
     ),
   )

@@ -1,4 +1,6 @@
-/* Units of measurement that cells name, as in 78.5 kg. */
+/*
+ * Converts between the units of measurement that the cells of a table name, as in "78.5 kg".
+ */
 
 /**
  * Each family lists units that can be converted into each other, with their size in its first unit.

@@ -23,8 +23,8 @@ export type FrameInput = Pick<
 export interface ChartAxis extends AxisTicks {
   log: boolean
   /**
-   * A log axis cannot show 0. If there are such values, they are drawn at this number below all
-   * others, and its tick is labeled 0.
+   * A log axis cannot show 0. If there are values of 0, they are drawn at this number, which is
+   * below all other values and whose tick is labeled 0.
    */
   zeroAt?: number
 }
@@ -74,7 +74,7 @@ export function computeFrame(
     zoom,
   )
   const {
-    domain: [low, high],
+    domain: [yLow, yHigh],
     ticks,
   } = chooseAxisTicks(yRange, {
     log: logY,
@@ -84,28 +84,28 @@ export function computeFrame(
   })
   // Extend the log axis downward, so that the added band takes ZERO_BAND_FRACTION of its height.
   const bandToRangeRatio = ZERO_BAND_FRACTION / (1 - ZERO_BAND_FRACTION)
-  const yMin = hasZero ? low * (low / high) ** bandToRangeRatio : low
+  const yMin = hasZero ? yLow * (yLow / yHigh) ** bandToRangeRatio : yLow
   const xAxis = zoom
     ? buildZoomedAxis(zoom, logX)
     : buildXAxis(
         [rows, references, [{ x: xEnd }], ...earlierLines.map(({ points }) => points)],
         logX,
       )
-  const [start, end] = xAxis.domain
+  const [xMin, xMax] = xAxis.domain
   // An x of 0, as before any bytes are sent, lies at the left end of a log axis.
   const xToPixel = (xValue: number) =>
     xAxis.log
-      ? width * toAxisFraction(xAxis.domain, xAxis.log, xValue || start)
-      : (width * (xValue - start)) / (end - start)
+      ? width * toAxisFraction(xAxis.domain, xAxis.log, xValue || xMin)
+      : (width * (xValue - xMin)) / (xMax - xMin)
   return {
     width,
     height,
     xToPixel,
     fractionToX: (fraction) =>
-      xAxis.log ? start * (end / start) ** fraction : start + fraction * (end - start),
+      xAxis.log ? xMin * (xMax / xMin) ** fraction : xMin + fraction * (xMax - xMin),
     x: xAxis,
     y: {
-      domain: [yMin, high],
+      domain: [yMin, yHigh],
       ticks: hasZero ? [yMin, ...ticks] : ticks,
       log: logY,
       zeroAt: hasZero ? yMin : undefined,
@@ -113,7 +113,7 @@ export function computeFrame(
     toPixels: (xValue, value) => {
       if (value === undefined) return null
       const clampedValue = logY ? Math.max(value, yMin) : value
-      const yPx = height * (1 - toAxisFraction([yMin, high], logY, clampedValue))
+      const yPx = height * (1 - toAxisFraction([yMin, yHigh], logY, clampedValue))
       return Number.isFinite(yPx) ? [xToPixel(xValue), yPx] : null
     },
   }
@@ -180,10 +180,10 @@ function findYRange(
     for (const row of clipToZoom(rowsWithValue, zoom))
       for (const valueKey of keys) includeValue(row[valueKey])
   }
-  const ceiling = MAX_HEADROOM * max
+  const maxYOfLeavingLines = MAX_HEADROOM * max
   for (const { key } of lines.filter(({ mayLeavePlot }) => mayLeavePlot))
     for (const row of clipToZoom(rows, zoom))
-      includeValue(Math.min(row[key] ?? Number.NaN, ceiling))
+      includeValue(Math.min(row[key] ?? Number.NaN, maxYOfLeavingLines))
   for (const { points } of otherCurves)
     for (const { y, raw } of clipToZoom(points, zoom)) {
       includeValue(y)

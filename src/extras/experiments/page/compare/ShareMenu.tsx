@@ -32,6 +32,7 @@ import { buildComparisonLink, type Comparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 
 interface Props {
+  /** the compared settings; its `text` is a sweep file in YAML */
   comparison: Comparison
   name: string
   curves: readonly SweepCurve[]
@@ -60,7 +61,7 @@ function ShareItems({ comparison, name, curves, shownRuns, localRuns }: Props) {
   const fileName = buildRunFileName(name, Date.now())
   const link = buildResultsLink(comparison, shownRuns)
   const isLinkShortEnough = link.length <= MAX_LINK_LENGTH
-  const saveEvents = () => {
+  const saveTensorBoardEvents = () => {
     const runs = localRuns.map(({ run, settings }) => ({
       name: nameMethod(settings),
       endedAtMs: run.endedAtMs,
@@ -100,13 +101,17 @@ function ShareItems({ comparison, name, curves, shownRuns, localRuns }: Props) {
       <Menu.Item onClick={() => downloadFile(`${fileName}.yaml`, new Blob([comparison.text]))}>
         {words.saveFile}
       </Menu.Item>
-      <Menu.Item disabled={localRuns.length === 0} onClick={saveEvents}>
+      <Menu.Item disabled={localRuns.length === 0} onClick={saveTensorBoardEvents}>
         {exportTexts.tensorBoard}
       </Menu.Item>
     </>
   )
 }
 
+/**
+ * Returns a header and a row for each curve. `low` and `high` are the ends of the score's
+ * confidence interval.
+ */
 const buildCsvRows = (curves: readonly SweepCurve[]) => [
   [
     'name',
@@ -153,7 +158,7 @@ function buildSharePage(name: string, curves: readonly SweepCurve[], link: strin
     describeWinner(curves),
     warnOfUnequalConditions(curves),
   ]
-  const parts = [
+  const htmlParts = [
     ...sentences.map((text) => `<p>${escapeText(text ?? '')}</p>`),
     `<p><a href="${escapeText(link)}">${words.runAgain}</a></p>`,
     `<div class="charts">${figures.join('')}</div>`,
@@ -162,5 +167,5 @@ function buildSharePage(name: string, curves: readonly SweepCurve[], link: strin
       curves.map((curve) => columns.map(({ cell }) => cell(curve))),
     ),
   ]
-  return renderPage(name, parts.join('\n'))
+  return renderPage(name, htmlParts.join('\n'))
 }

@@ -8,11 +8,12 @@ import { buildSweepChart, MAX_DRAWN_CURVES, type PlottedCurve } from './curves.t
 import { FigureButton } from './FigureButton.tsx'
 import { resultTexts as texts } from './texts.ts'
 
-const { megabytes: _, ...axes } = chartTexts.xAxis
+/** The user cannot choose megabytes as the x axis, because the second chart always has it. */
+const { megabytes: _, ...selectableAxisLabels } = chartTexts.xAxis
 
 /**
- * Accuracy over the length of the runs, and over what they have sent. The seeds of a row are one
- * line with a band.
+ * Two charts of a sweep: accuracy over the length of the runs, and over the bytes that they have
+ * sent. Runs that differ only in their seed are one line with a band.
  */
 export function SweepPlots({
   name,
@@ -23,7 +24,7 @@ export function SweepPlots({
   curves: readonly PlottedCurve[]
   isRegression?: boolean
 }) {
-  const [xAxis, setXAxis] = useState<keyof typeof axes>('steps')
+  const [xAxis, setXAxis] = useState<keyof typeof selectableAxisLabels>('steps')
   useEffect(() => resetAxes, [])
   const drawnCurves = curves.slice(0, MAX_DRAWN_CURVES)
   const methods = drawnCurves.map(({ method }) => method)
@@ -59,7 +60,7 @@ export function SweepPlots({
       <Group gap={8} justify="space-between">
         <Choice
           label={pageTexts.regions.xAxis}
-          options={adaptAxisNames(axes, progressUnit)}
+          options={adaptAxisNames(selectableAxisLabels, progressUnit)}
           value={xAxis}
           onChange={setXAxis}
         />

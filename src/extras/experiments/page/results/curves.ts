@@ -95,9 +95,9 @@ export function buildSweepChart(
 function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark | null {
   const { rank, method, points, color = getWorkerColor(rank) } = curve
   const step = method.config && findFreezeStep(method.config)
-  const last = points.at(-1)
-  if (!step || !last || points.length < 2) return null
-  const x = (figureAxes[axis].getValue(last) * step) / last.step
+  const lastPoint = points.at(-1)
+  if (!step || !lastPoint || points.length < 2) return null
+  const x = (figureAxes[axis].getValue(lastPoint) * step) / lastPoint.step
   return x > 0 ? { x, color } : null
 }
 
@@ -107,7 +107,7 @@ export const getRowScore = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
  * Sorts the rows that have results, the best first. Control rows (IID, centralized, no
  * communication) are left out.
  */
-const rankCurves = (curves: readonly SweepCurve[]) =>
+const sortBestFirst = (curves: readonly SweepCurve[]) =>
   sortItems(
     curves.filter(({ row }) => getRowScore(row) && !row.settings.control),
     ({ row }) => getRowScore(row)?.mean,
@@ -119,16 +119,18 @@ const rankCurves = (curves: readonly SweepCurve[]) =>
  * reach, and at least two of them.
  */
 export function chooseDefaultTarget(curves: readonly SweepCurve[]): number {
-  const rows = rankCurves(curves)
-  return Math.floor(100 * (rows.at(Math.floor(rows.length / 2))?.row.accuracy?.mean ?? 0))
+  const sortedCurves = sortBestFirst(curves)
+  return Math.floor(
+    100 * (sortedCurves.at(Math.floor(sortedCurves.length / 2))?.row.accuracy?.mean ?? 0),
+  )
 }
 
 /**
- * Says whether the seeds decide between the two best rows. Null while either waits for runs, or if
- * they have learned different data.
+ * Says whether the difference between the two best rows is significant over the seeds. Returns null
+ * while either row waits for runs, or if they have different data sets.
  */
 export function describeWinner(curves: readonly SweepCurve[]): string | null {
-  const [best, runnerUp] = rankCurves(curves)
+  const [best, runnerUp] = sortBestFirst(curves)
   if (
     !runnerUp ||
     [best, runnerUp].some(({ row }) => row.finished < row.planned) ||
@@ -148,26 +150,27 @@ export function describeWinner(curves: readonly SweepCurve[]): string | null {
     : `The seeds do not decide between ${bestName} and ${runnerUpName}: the difference is ${differenceText}.`
 }
 
-const listVariedConfigs = (curves: readonly SweepCurve[]) =>
+const listNonControlConfigs = (curves: readonly SweepCurve[]) =>
   curves.flatMap(({ row, method }) => (row.settings.control ? [] : (method.config ?? [])))
 
 /** The settings that all rows have, except for the controls. */
 export function describeSharedConfig(curves: readonly SweepCurve[]): string | null {
-  const sharedSettings = describeCommonSettings(listVariedConfigs(curves))
+  const sharedSettings = describeCommonSettings(listNonControlConfigs(curves))
   return sharedSettings.length > 0 ? `In common: ${sharedSettings.join(' · ')}` : null
 }
 
 /** The conditions that must be equal for the order of the rows to rank their methods. */
-const conditions: Record<string, (config: RunConfig) => unknown[]> = {
+const valuesByCondition: Record<string, (config: RunConfig) => unknown[]> = {
   data: (run) => [run.dataset, run.trainImages, run.testImages, run.heldOutImages],
   shards: (run) => [run.partition, run.alpha, run.classesPerWorker, run.clients || run.workers],
   length: (run) => (run.epochs > 0 ? [run.epochs] : [run.steps, run.batchSize]),
 }
 
 export function warnOfUnequalConditions(curves: readonly SweepCurve[]): string | null {
-  const differingConditions = Object.keys(conditions).filter(
+  const differingConditions = Object.keys(valuesByCondition).filter(
     (name) =>
-      new Set(listVariedConfigs(curves).map((run) => conditions[name](run).join())).size > 1,
+      new Set(listNonControlConfigs(curves).map((run) => valuesByCondition[name](run).join()))
+        .size > 1,
   )
   return differingConditions.length > 0
     ? `The rows differ in their ${new Intl.ListFormat('en-GB').format(differingConditions)}, so their order is no ranking of methods.`
@@ -185,11 +188,11 @@ export function sortItems<T>(
   sortBy: (item: T) => SortValue,
   descending: boolean,
 ): T[] {
-  return items.toSorted((first, other) => {
-    const [a, b] = [sortBy(first) ?? null, sortBy(other) ?? null]
+  return items.toSorted((itemA, itemB) => {
+    const [a, b] = [sortBy(itemA) ?? null, sortBy(itemB) ?? null]
     if (a === null || b === null) return Number(a === null) - Number(b === null)
-    // Runs that were started by hand have their settings as text, in whose order 0.01 would come
-    // before 0.002.
+    // Runs that were started by hand have their settings as text, so values are compared as numbers
+    // first. In the order of the texts, 0.01 would come before 0.002.
     const difference = Number(a) - Number(b)
     const order = !Number.isNaN(difference)
       ? difference

@@ -33,33 +33,33 @@ export async function printRowPredictions(
       sheet,
     })
     const findColumn = createNameLookup(table.columns)
-    const names = columns.map(({ name }) => name)
-    if (!names.some(findColumn))
+    const columnNames = columns.map(({ name }) => name)
+    if (!columnNames.some(findColumn))
       throw new LabError(
         'dataset',
-        `${table.name} has none of the columns that the model learned from: ${formatNameList(names)}`,
+        `${table.name} has none of the columns that the model learned from: ${formatNameList(columnNames)}`,
       )
     for (const note of [...table.notes, ...auditNewRows(table, trainedModel.layout)])
       process.stderr.write(`${file}: ${note}\n`)
-    for (let first = 0; first < table.rows; first += ROWS_PER_CHUNK) {
-      const rows = Array.from(
-        { length: Math.min(ROWS_PER_CHUNK, table.rows - first) },
-        (_, i) => first + i,
+    for (let chunkStart = 0; chunkStart < table.rows; chunkStart += ROWS_PER_CHUNK) {
+      const rowIndices = Array.from(
+        { length: Math.min(ROWS_PER_CHUNK, table.rows - chunkStart) },
+        (_, i) => chunkStart + i,
       )
-      const lines = (await predictTableRows(trainedModel, selectTableRows(table, rows))).map(
+      const lines = (await predictTableRows(trainedModel, selectTableRows(table, rowIndices))).map(
         (prediction, i) => {
-          const row = rows[i] + 1
-          const rowLabel = `${files.length > 1 ? `${file} ` : ''}${String(row).padStart(String(table.rows).length)}`
+          const rowNumber = rowIndices[i] + 1
+          const rowLabel = `${files.length > 1 ? `${file} ` : ''}${String(rowNumber).padStart(String(table.rows).length)}`
           if ('number' in prediction)
             return json
-              ? JSON.stringify({ file, row, number: prediction.number })
+              ? JSON.stringify({ file, row: rowNumber, number: prediction.number })
               : `${rowLabel}  ${label.name} ${roundPrediction(prediction.number, trainedModel.layout)}`
           const { name, text } = describeTopClasses(prediction.probabilities)
           const probabilities = Object.fromEntries(
             trainedModel.classNames.map((className, k) => [className, prediction.probabilities[k]]),
           )
           return json
-            ? JSON.stringify({ file, row, class: name, probabilities })
+            ? JSON.stringify({ file, row: rowNumber, class: name, probabilities })
             : `${rowLabel}  ${text}`
         },
       )

@@ -31,7 +31,7 @@ import { DEFAULT_ROOM } from '../../../../p2p/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
-import { storeNames, TabStore } from '../tab-store.ts'
+import { databaseNames, TabStore } from '../tab-store.ts'
 import { getBackboneStatus, startBackgroundEmbedding } from './background-embedding.ts'
 import { embeddingByImage, useBackbone } from './embeddings.ts'
 import { listSimulatedFriends } from './friends.ts'
@@ -296,7 +296,7 @@ interface StoredTeachingState {
   models?: StoredModels
 }
 
-const store = new TabStore<StoredTeachingState>(storeNames.images, teachTexts.storedDataName)
+const store = new TabStore<StoredTeachingState>(databaseNames.images, teachTexts.storedDataName)
 
 /** Returns what this tab has stored. Rejects if the browser stores nothing. */
 const readStoredState = (): Promise<StoredTeachingState | undefined> => store.get()

@@ -1,7 +1,8 @@
 /*
- * The card of the screen "Learn from a table" on which users choose the target and the feature
- * columns. The choice holds for the whole room. It is based on each tab's outline (column names and
- * kinds), and `match` says which columns the tables have in common.
+ * The card of the screen "Learn from a table" on which users choose the target column (`label`) and
+ * the feature columns. The choice holds for all tabs of the room. It is based on each tab's outline
+ * (column names and kinds), and `match` says which columns the tables have in common. A column that
+ * is left out has a `cause`, and a used one has a `kind`.
  */
 
 import { Checkbox, Group, NativeSelect, Stack } from '@mantine/core'
@@ -24,7 +25,7 @@ import { useOwnTable } from './own-table.ts'
 import { useNextTables } from './room-tables.ts'
 import { tableTexts } from './texts.ts'
 
-const words = tableTexts.columns
+const columnTexts = tableTexts.columns
 
 /** Further columns are shown only after a click. */
 const INITIALLY_SHOWN_COLUMNS = 15
@@ -34,48 +35,50 @@ export function Columns() {
   const { tabs, choice, match, isAgreeing } = useNextTables()
   const isDisabled =
     useLab(({ run, room }) => isActive(run) || isLockedByOtherTab(room)) || isAgreeing
-  if (!choice || !match) return <Card title={words.title} empty={words.nothing} />
+  if (!choice || !match) return <Card title={columnTexts.title} empty={columnTexts.nothing} />
   const allColumns = tabs.flatMap(({ outline }) => outline.columns)
-  const possibleLabels = allColumns.filter(({ kind }) => kind === 'number' || kind === 'category')
-  const findColumn = createNameLookup(possibleLabels)
-  const labelColumnInEachTable = possibleLabels.filter(
+  const possibleTargetColumns = allColumns.filter(
+    ({ kind }) => kind === 'number' || kind === 'category',
+  )
+  const findColumn = createNameLookup(possibleTargetColumns)
+  const targetColumnInEachTable = possibleTargetColumns.filter(
     ({ name }) => toNameKey(name) === toNameKey(choice.label),
   )
-  const canBeClassOrNumber = labelColumnInEachTable.every(
+  const canBeClassOrNumber = targetColumnInEachTable.every(
     ({ kind, categories }) => kind === 'number' && categories,
   )
-  const isNumber = choice.isNumber ?? match.selection?.label.kind === 'number'
+  const isRegression = choice.isNumber ?? match.selection?.label.kind === 'number'
   // columns that some tables lack, or in which the tables have different kinds
   const mismatchedColumns = match.leftOut.filter(
     ({ cause }) => cause === 'lacking' || cause === 'differs',
   )
   return (
-    <Card title={words.title} help={words.help} gap={10}>
+    <Card title={columnTexts.title} help={columnTexts.help} gap={10}>
       <fieldset disabled={isDisabled}>
         <Group gap={8} align="end">
           <NativeSelect
             flex={1}
-            label={words.label}
+            label={columnTexts.label}
             value={findColumn(choice.label)?.name}
             onChange={({ currentTarget }) =>
               chooseColumns({ ...choice, label: currentTarget.value, isNumber: undefined })
             }
-            data={possibleLabels.flatMap((column) =>
+            data={possibleTargetColumns.flatMap((column) =>
               findColumn(column.name) === column ? [column.name] : [],
             )}
           />
           {canBeClassOrNumber && (
             <Choice
-              label={words.targetKindLabel}
-              options={words.kinds}
-              value={isNumber ? 'number' : 'class'}
+              label={columnTexts.targetKindLabel}
+              options={columnTexts.kinds}
+              value={isRegression ? 'number' : 'class'}
               onChange={(kind) => chooseColumns({ ...choice, isNumber: kind === 'number' })}
             />
           )}
         </Group>
         {mismatchedColumns.length > 0 && (
           <div className="note warn">
-            {words.mismatchedColumns}
+            {columnTexts.mismatchedColumns}
             <ul>
               {mismatchedColumns.map(({ name, reason }) => (
                 <li key={name}>
@@ -85,7 +88,7 @@ export function Columns() {
             </ul>
           </div>
         )}
-        {match.selection && <Audit tabs={tabs} selection={match.selection} />}
+        {match.selection && <DataWarnings tabs={tabs} selection={match.selection} />}
         <FeatureColumnList choice={choice} match={match} order={allColumns} />
       </fieldset>
     </Card>
@@ -93,7 +96,13 @@ export function Columns() {
 }
 
 /** Warnings about this tab's own rows, which nobody else gets. */
-function Audit({ tabs, selection }: { tabs: readonly NamedOutline[]; selection: ColumnSelection }) {
+function DataWarnings({
+  tabs,
+  selection,
+}: {
+  tabs: readonly NamedOutline[]
+  selection: ColumnSelection
+}) {
   const { fileTables, tabTable } = useOwnTable()
   // The selection is memoized as JSON, because every change in the room creates a new object, and
   // an audit reads every cell.
@@ -109,8 +118,8 @@ function Audit({ tabs, selection }: { tabs: readonly NamedOutline[]; selection: 
   if (notes.length === 0) return null
   return (
     <div className="note">
-      <h3>{words.audit}</h3>
-      <Stack component="ul" gap={4} aria-label={words.audit}>
+      <h3>{columnTexts.audit}</h3>
+      <Stack component="ul" gap={4} aria-label={columnTexts.audit}>
         {notes.map((note) => (
           <li key={note}>{note}</li>
         ))}
@@ -151,16 +160,21 @@ function FeatureColumnList({
       kept: isUsed ? [...otherKeptNames, name] : otherKeptNames,
     })
   }
-  const describe = (column: SelectedColumn | LeftOutColumn) => {
+  const describeColumn = (column: SelectedColumn | LeftOutColumn) => {
     if ('cause' in column) return column.reason
     return column.kind === 'category'
-      ? words.categories(column.categories)
-      : (rangeByKey.get(toNameKey(column.name)) ?? words.kindNames[column.kind])
+      ? columnTexts.categories(column.categories)
+      : (rangeByKey.get(toNameKey(column.name)) ?? columnTexts.kindNames[column.kind])
   }
   return (
     <>
-      <Stack className="table-columns" role="group" aria-label={words.featuresHeading} gap={6}>
-        <h3>{words.featuresHeading}</h3>
+      <Stack
+        className="table-columns"
+        role="group"
+        aria-label={columnTexts.featuresHeading}
+        gap={6}
+      >
+        <h3>{columnTexts.featuresHeading}</h3>
         {columns.slice(0, showsAll ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
           <Checkbox
             key={column.name}
@@ -168,7 +182,7 @@ function FeatureColumnList({
               <>
                 <bdi>{column.name}</bdi>{' '}
                 <span style={{ marginInlineStart: 6 }} className="dim">
-                  {describe(column)}
+                  {describeColumn(column)}
                 </span>
               </>
             }
@@ -180,13 +194,14 @@ function FeatureColumnList({
       </Stack>
       {!showsAll && columns.length > INITIALLY_SHOWN_COLUMNS && (
         <button type="button" className="plain more" onClick={() => setShowsAll(true)}>
-          {words.showAll(columns.length)}
+          {columnTexts.showAll(columns.length)}
         </button>
       )}
     </>
   )
 }
 
+/** Formats a number of days since 1970 as YYYY-MM-DD. */
 const formatDay = (days: number) => new Date(days * 86_400_000).toISOString().slice(0, 10)
 
 /**
@@ -205,6 +220,8 @@ function describeRange(column: Column): string | undefined {
   }
   if (min > max) return undefined
   const range =
-    column.kind === 'date' ? words.dates(formatDay(min), formatDay(max)) : words.numbers(min, max)
-  return missingCount > 0 ? `${range}, ${words.missingCount(missingCount)}` : range
+    column.kind === 'date'
+      ? columnTexts.dates(formatDay(min), formatDay(max))
+      : columnTexts.numbers(min, max)
+  return missingCount > 0 ? `${range}, ${columnTexts.missingCount(missingCount)}` : range
 }

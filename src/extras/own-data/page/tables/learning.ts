@@ -11,7 +11,7 @@ import { getErrorMessage, logIgnored, sum } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { isTableModel, type TableModel } from '../../tables/findings.ts'
-import { storeNames, TabStore } from '../tab-store.ts'
+import { databaseNames, TabStore } from '../tab-store.ts'
 import { inThread } from '../threads.ts'
 import { type ChosenFiles, readChosenFiles, useOwnTable } from './own-table.ts'
 import { getWorkerTables, syncNextTables } from './room-tables.ts'
@@ -79,7 +79,7 @@ type StoredChosenFiles = Omit<ChosenFiles, 'files'> & {
  * from before a reload.
  */
 async function persistChosenFiles(): Promise<void> {
-  const tabStore = new TabStore<StoredChosenFiles>(storeNames.table, tableTexts.storedDataName)
+  const tabStore = new TabStore<StoredChosenFiles>(databaseNames.table, tableTexts.storedDataName)
   let writeQueue = Promise.resolve()
   useOwnTable.subscribe(({ source }, previous) => {
     if (source === previous.source) return

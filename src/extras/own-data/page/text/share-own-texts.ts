@@ -17,7 +17,7 @@ import type { Tab } from '../../../../cluster/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
-import { storeNames, TabStore } from '../tab-store.ts'
+import { databaseNames, TabStore } from '../tab-store.ts'
 import { countPassages, hasTexts, mergeTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
 import { ownTextTexts } from './texts.ts'
 
@@ -45,7 +45,7 @@ export function startOwnTextsSync(tab: Tab): void {
     if (reportedModels) getModelRelay(tab).share(buildShownModel(run, reportedModels.averaged))
   })
 
-  const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.storedDataName)
+  const tabStore = new TabStore<OwnTexts>(databaseNames.texts, ownTextTexts.storedDataName)
   let announcedPassageCount: number | null = null
   const announcePassages = throttle(THROTTLE_INTERVAL_MS, () => {
     // null tells the room that this tab does not collect texts.

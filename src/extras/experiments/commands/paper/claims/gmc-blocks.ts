@@ -1,7 +1,8 @@
 /*
- * Tables 3 and 4 of the GMC paper: compression by random blocks. Lambda says how far along the
- * error residual GMC+ and DEF-A take their gradients. A comparison expects the accuracy of the
- * `gmcPlusRow` row minus that of the `minus` row to be at least `minPoints`.
+ * Tables 3 and 4 of the paper on global momentum compression (GMC): compression by random blocks.
+ * Lambda says how far along the error residual GMC+ and DEF-A take their gradients. A comparison
+ * expects the accuracy of the `plus` row minus that of the `minus` row to be at least `minPoints`.
+ * The sweeps come in three scales: `minutes`, `night` and the paper's `full` one.
  */
 
 import type { Claim } from '../claim.ts'

@@ -32,18 +32,22 @@ const comparePublishedWithFedAvg = (accuracy: number) => ({
   minus: [PUBLISHED_FEDAVG_ACCURACY],
   place: 'Reddi et al. 2021, CIFAR-10',
 })
-const expectAheadOfFedAvg = (algorithm: string, title: string, accuracy: number) => ({
+const expectAheadOfFedAvg = (algorithm: string, title: string, publishedAccuracy: number) => ({
   statement: `${title} is ahead of FedAvg`,
   plus: [{ algorithm }],
   minus: [{ algorithm: 'fedavg' }],
   minPoints: 0,
-  published: comparePublishedWithFedAvg(accuracy),
+  published: comparePublishedWithFedAvg(publishedAccuracy),
 })
 
 export const serverSteps: Claim = {
   name: 'server-steps',
   paper: 'Adaptive federated optimization, 500 clients',
   statement: 'FedAvgM, FedAdam and FedYogi beat FedAvg on non-IID data',
+  /**
+   * `night` is the scale of these sweeps. Each value of `axes` is a row, and `tune` lists the
+   * values among which each row's best is chosen.
+   */
   sweeps: {
     night: [
       {
@@ -57,7 +61,7 @@ export const serverSteps: Claim = {
         },
         tune: { learningRate: [0.02, 0.05, 0.1] },
       },
-      // With its momentum of 0.9, the server's steps add up to ten times their rate.
+      // With FedAvgM's momentum of 0.9, the server's steps add up to ten times `serverLr`.
       {
         base,
         axes: { algorithm: 'fedavgm' },
