@@ -71,9 +71,9 @@ function DownloadProgress({ status: { title, fraction, message } }: { status: Da
   )
 }
 
-function RetryButton({ name }: { name: string }) {
+function RetryButton({ name: datasetName }: { name: string }) {
   return (
-    <Button size="compact-sm" variant="default" onClick={() => void requestDataset(name)}>
+    <Button size="compact-sm" variant="default" onClick={() => void requestDataset(datasetName)}>
       {runTexts.tryAgain}
     </Button>
   )

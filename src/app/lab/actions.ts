@@ -90,8 +90,8 @@ export function createActions(
     stop: () => logErrors(() => getControlledRun().stop()),
     saveRun: () => logAndRethrow(() => getControlledRun().save(downloadRun)),
     openRun: (file) => logAndRethrow(() => continueFromFile(file, launch)),
-    continueRun: (interrupted) =>
-      logAndRethrow(() => continueInterrupted(interrupted, simulation, applyExtras)),
+    continueRun: (interruptedRun) =>
+      logAndRethrow(() => continueInterrupted(interruptedRun, simulation, applyExtras)),
     reset: () => resetScreen(tab.coordinator, simulation),
     injectFaults(faults) {
       // Tell the thread before changing the store. In a locked room, the store's change makes

@@ -73,14 +73,14 @@ export interface UrlState {
  */
 const MAX_PROBLEMS = 20
 /** The limit on the characters of all class names, with quotes around them. */
-const MAX_NAMES_LENGTH = 2 * MAX_CLASSES * MAX_CLASS_NAME_LENGTH
+const MAX_CLASS_NAMES_LENGTH = 2 * MAX_CLASSES * MAX_CLASS_NAME_LENGTH
 /**
  * Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it
  * and have version 1.
  */
 const VERSION_PARAMETER = 'v'
 /** Parameters that are not fields of a run. */
-const OTHER_PARAMETERS = new Set<string>([
+const NON_SETTING_PARAMETERS = new Set<string>([
   ...connectionParameters,
   VERSION_PARAMETER,
   'simulated',
@@ -100,35 +100,35 @@ const SIMULATED_ONLY_FIELDS = new Set(['workers'])
  * had to be left out.
  */
 export function parseUrl(link: URL): UrlState {
-  const address = repairLink(link)
+  const url = repairLink(link)
   const problems: ConfigIssue[] = []
-  const fragment = new URLSearchParams(address.hash.slice(1))
+  const fragment = new URLSearchParams(url.hash.slice(1))
   // The room belongs into the fragment, which no server gets to see, but people also type it like
   // the other settings.
-  const typedRoom = address.searchParams.get('room')
+  const typedRoom = url.searchParams.get('room')
   if (typedRoom && !fragment.has('room')) fragment.set('room', typedRoom)
-  const lesson = parseLessonPosition(address.searchParams, fragment, problems)
+  const lesson = parseLessonPosition(url.searchParams, fragment, problems)
   const simulatedText =
-    address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false)
+    url.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false)
   const simulated = parseSwitch('simulated', simulatedText, problems) ?? false
-  const linkDraft = parseDraft(address.searchParams, simulated, problems)
+  const linkDraft = parseDraft(url.searchParams, simulated, problems)
   // A link to a lesson has no settings until somebody changes the form. Then the address contains
   // all choices.
   const { draft, notes } =
     lesson && Object.keys(linkDraft).length === 0
       ? { draft: listTrialDrafts(lesson)[0], notes: [] }
-      : applyVersionDefaults(address.searchParams, linkDraft, problems)
+      : applyVersionDefaults(url.searchParams, linkDraft, problems)
   return { draft, simulated, lesson, ...readRoomFromFragment(fragment, problems), problems, notes }
 }
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
   const knownNames = [
-    ...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...OTHER_PARAMETERS]),
+    ...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...NON_SETTING_PARAMETERS]),
   ]
   const draft: Record<string, string | boolean> = {}
   for (const [name, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
-    if (OTHER_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
+    if (NON_SETTING_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
     const path = toSettingPath(name)
     const kind = fieldByPath.get(path)?.kind
     if (!kind)
@@ -141,7 +141,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
         field: path,
         message: 'the tabs of the room are the workers; allowed only with simulated=true',
       })
-    else if (kind === 'names' && text.length > MAX_NAMES_LENGTH)
+    else if (kind === 'names' && text.length > MAX_CLASS_NAMES_LENGTH)
       problems.push({
         field: path,
         message: `got ${text.length} characters; allowed: ${MAX_CLASSES} names of ${MAX_CLASS_NAME_LENGTH} characters`,
@@ -204,7 +204,7 @@ function applyVersionDefaults(
     ? removeTrailingPunctuation(query.get(VERSION_PARAMETER) ?? '')
     : undefined
   try {
-    const { version, isAssumed } = parseVersionedChoices({
+    const { version, isAssumed: isVersionAssumed } = parseVersionedChoices({
       recipe: linkDraft.recipe,
       version:
         /^\s*\d/.test(versionText ?? '') && Number.isFinite(Number(versionText))
@@ -221,7 +221,7 @@ function applyVersionDefaults(
     const notes = linkedRun.notes.filter(
       ({ field }) => field in validFields && !(field in usedFields),
     )
-    if (isAssumed && Object.keys(validFields).length > 0)
+    if (isVersionAssumed && Object.keys(validFields).length > 0)
       notes.unshift(
         ...explainAssumedVersion(
           linkedRun,
@@ -242,9 +242,11 @@ function applyVersionDefaults(
 
 /** Adds to a link's fields what today's form needs to train the run that the link meant. */
 function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version: number): Draft {
-  const scaledThen = listScaledSettings(linkedRun, version)
-  const scaledToday = listScaledSettings(linkedRun, CONFIG_VERSION)
-  // A link for tabs does not know their number, so no fixed values can replace its version's rules.
+  const scaledInLinkVersion = listWorkerScaledSettings(linkedRun, version)
+  const scaledToday = listWorkerScaledSettings(linkedRun, CONFIG_VERSION)
+  // Some settings are scaled with the number of workers. A link for real tabs does not know that
+  // number, so no fixed values can replace its version's rules. The field `defaults` then pins the
+  // version itself.
   const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledToday.length > 0
   if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
 
@@ -253,15 +255,15 @@ function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version:
     FORM_OPTIONS,
     parseDraftChoices(fields),
   )
-  const formerlyFixed = filterValues(
+  const formerlyUnscaledValues = filterValues(
     linkedRun.values,
-    (path) => scaledToday.includes(path) && !scaledThen.includes(path),
+    (path) => scaledToday.includes(path) && !scaledInLinkVersion.includes(path),
   )
-  return { ...toDraft({ ...changedDefaults, ...formerlyFixed }), ...fields }
+  return { ...toDraft({ ...changedDefaults, ...formerlyUnscaledValues }), ...fields }
 }
 
 /** Returns the settings that a version derives from the number of workers. */
-function listScaledSettings({ choices }: ResolvedSettings, version: number): string[] {
+function listWorkerScaledSettings({ choices }: ResolvedSettings, version: number): string[] {
   const { origins } = tryResolveConfig(
     { workers: MAX_WORKERS, ...choices },
     { ...FORM_OPTIONS, version },

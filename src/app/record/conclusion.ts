@@ -82,10 +82,10 @@ export function describeConclusion(
       compareTextLoss(run, evaluation, earlierRuns) ?? describeTextLoss(run, evaluation),
       describePrivacyLoss(run),
     ])
-  const layout = parseTableLayout(config.table)
-  if (layout)
+  const tableLayout = parseTableLayout(config.table)
+  if (tableLayout)
     return joinSentences([
-      describeTabularResult(run, evaluation, layout),
+      describeTabularResult(run, evaluation, tableLayout),
       ...listClassNotes(evaluation.classification, config),
       describePrivacyLoss(run),
     ])
@@ -180,17 +180,17 @@ function describeAccuracy(
 function describeTabularResult(
   { config }: EndedRun,
   { accuracy, regression, sentBytes }: RunResult,
-  layout: TableLayout,
+  tableLayout: TableLayout,
 ): string {
   const { mean, averaged } = regression?.r2 ?? accuracy
   const usesAveragedModel = hasCommonModel(config) && averaged !== null
   const scoreText = formatWholePercent(usesAveragedModel ? averaged : mean)
-  const label = `“${isolateBidi(layout.label.name)}”`
+  const label = `“${isolateBidi(tableLayout.label.name)}”`
   let subject = 'The model'
   if (usesAveragedModel) subject = 'The averaged model'
   else if (config.workers > 1) subject = 'A worker’s local model'
   const uploadClause = sentBytes > 0 ? `, ${describeUpload(sentBytes)}` : ''
-  return isRegressionLayout(layout)
+  return isRegressionLayout(tableLayout)
     ? `${subject} explains ${scoreText} of the variance of ${label} in the test rows (R²)${uploadClause}.`
     : `${subject} predicts ${label} with ${scoreText} test accuracy${uploadClause}.`
 }
@@ -479,13 +479,14 @@ function describeMissingClass({ config, workers, shards, metrics }: EndedRun): s
   )
   if (unseenClasses.length === 0) return null
   const worstUnseen = unseenClasses.reduce((a, b) => (b.accuracy < a.accuracy ? b : a))
-  const ownerAccuracies = classAccuracies.workers.flatMap(({ rank, accuracies }) =>
+  const accuraciesOfWorkersWithClass = classAccuracies.workers.flatMap(({ rank, accuracies }) =>
     shards[rank]?.[worstUnseen.label] ? [accuracies[worstUnseen.label]] : [],
   )
   const subject = `${workers[worstUnseen.rank]?.name ?? `Worker ${worstUnseen.rank}`} never saw an image of “${classNames[worstUnseen.label]}”`
   if (worstUnseen.accuracy >= MIN_LEARNED_ACCURACY && findPartnerKind(config) !== 'nobody')
     return `${subject}, and still reaches ${formatWholePercent(worstUnseen.accuracy)} accuracy on that class: it learned that from the others.`
-  if (Math.max(...ownerAccuracies) - worstUnseen.accuracy < MIN_NOTABLE_ACCURACY_GAP) return null
+  if (Math.max(...accuraciesOfWorkersWithClass) - worstUnseen.accuracy < MIN_NOTABLE_ACCURACY_GAP)
+    return null
   return `${subject}, and has ${formatWholePercent(worstUnseen.accuracy)} accuracy on that class.`
 }
 

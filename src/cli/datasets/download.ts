@@ -24,7 +24,7 @@ const MIN_TRIAL_TICKS = 5
  * A mirror whose connection breaks is asked again, up to this many times, if it has delivered new
  * bytes.
  */
-const MAX_BREAKS = 5
+const MAX_BROKEN_CONNECTIONS = 5
 
 export interface DownloadTarget extends Omit<PublishedFile, 'fileName'> {
   /** The path of the finished file. An unfinished download is in `<file>.part`. */
@@ -88,13 +88,13 @@ class Downloader {
     }
     const initialBytes = await getFileSize(this.partialPath)
     for (;;) {
-      const start = await getFileSize(this.partialPath)
-      const mirror = chooseNextMirror(this.mirrors, { bytes, storedBytes: start })
-      if (!mirror) throw this.describeFailure({ madeProgress: start > initialBytes })
-      let outcome = await this.fetchRange(mirror, this.partialPath, start, bytes)
+      const startByte = await getFileSize(this.partialPath)
+      const mirror = chooseNextMirror(this.mirrors, { bytes, storedBytes: startByte })
+      if (!mirror) throw this.createFailureError({ madeProgress: startByte > initialBytes })
+      let outcome = await this.fetchRange(mirror, this.partialPath, startByte, bytes)
       // The file may be complete even if the mirror was abandoned just then.
       if ((await getFileSize(this.partialPath)) === bytes)
-        outcome = await this.verify(mirror, start)
+        outcome = await this.verify(mirror, startByte)
       if (outcome.kind === 'complete') {
         this.reportProgress(mirror, bytes, bytes)
         return outcome
@@ -102,21 +102,23 @@ class Downloader {
       if (outcome.kind === 'abandoned' && this.isAbandoningSource)
         return { kind: 'abandoned', bytesPerSecond: mirror.bytesPerSecond }
       if (outcome.kind === 'abandoned') continue
-      if (outcome.kind === 'wrong') await truncate(this.partialPath, start)
-      const hasAdvanced = (await getFileSize(this.partialPath)) > start
-      if (hasAdvanced && ++mirror.breakCount <= MAX_BREAKS) continue
+      if (outcome.kind === 'wrong') await truncate(this.partialPath, startByte)
+      const hasAdvanced = (await getFileSize(this.partialPath)) > startByte
+      if (hasAdvanced && ++mirror.breakCount <= MAX_BROKEN_CONNECTIONS) continue
       mirror.failure = outcome.reason
       mirror.retry = outcome.retry
     }
   }
 
-  private describeFailure({ madeProgress }: { madeProgress: boolean }): LabError {
+  private createFailureError({ madeProgress }: { madeProgress: boolean }): LabError {
     const message = this.mirrors.map(({ failure }) => failure).join('; ')
-    const waitsMs = this.mirrors.flatMap(({ retry }) => (retry ? (retry.retryAfterMs ?? 0) : []))
-    if (waitsMs.length === 0) return new LabError('dataset', message)
+    const retryDelaysMs = this.mirrors.flatMap(({ retry }) =>
+      retry ? (retry.retryAfterMs ?? 0) : [],
+    )
+    if (retryDelaysMs.length === 0) return new LabError('dataset', message)
     return new TransientError('dataset', message, {
       madeProgress,
-      retryAfterMs: Math.max(...waitsMs),
+      retryAfterMs: Math.max(...retryDelaysMs),
     })
   }
 
@@ -129,22 +131,30 @@ class Downloader {
   private fetchRange(
     mirror: Mirror,
     file: string,
-    start: number,
-    end: number,
+    startByte: number,
+    endByte: number,
   ): Promise<TransferOutcome> {
     const { bytes } = this.target
     const { signal, tickMs = DOWNLOAD_TICK_MS, shouldAbandonSource } = this.options
     this.isAbandoningSource = false
-    const onTick = (position: number, ticks: number) => {
+    const onTick = (position: number, tickCount: number) => {
       // If only the beginning is downloaded again, the bytes after `end` are already stored.
-      const storedBytes = Math.max(position, start) + bytes - end
-      this.reportProgress(mirror, storedBytes, position + bytes - end)
-      if (end !== bytes || ticks < MIN_TRIAL_TICKS) return false
+      const storedBytes = Math.max(position, startByte) + bytes - endByte
+      this.reportProgress(mirror, storedBytes, position + bytes - endByte)
+      if (endByte !== bytes || tickCount < MIN_TRIAL_TICKS) return false
       if (shouldAbandonMirror(mirror, position, this.mirrors, { bytes, storedBytes })) return true
       this.isAbandoningSource = shouldAbandonSource?.(mirror, position) ?? false
       return this.isAbandoningSource
     }
-    return transferRange(mirror, { file, bytes, start, end, tickMs, onTick, signal })
+    return transferRange(mirror, {
+      file,
+      bytes,
+      start: startByte,
+      end: endByte,
+      tickMs,
+      onTick,
+      signal,
+    })
   }
 
   /**
@@ -152,12 +162,12 @@ class Downloader {
    * whose bytes are wrong, so the mirror is asked for the beginning too. That goes into a copy: if
    * the mirror turns out to be wrong, what the others have sent is still there.
    */
-  private async verify(mirror: Mirror, start: number): Promise<TransferOutcome> {
+  private async verify(mirror: Mirror, startByte: number): Promise<TransferOutcome> {
     const outcome = await this.acceptIfIntact(this.partialPath, mirror.url)
-    if (outcome.kind === 'complete' || start === 0) return outcome
+    if (outcome.kind === 'complete' || startByte === 0) return outcome
     await copyFile(this.partialPath, this.retryPath)
-    await truncate(this.partialPath, start)
-    const retryOutcome = await this.fetchRange(mirror, this.retryPath, 0, start)
+    await truncate(this.partialPath, startByte)
+    const retryOutcome = await this.fetchRange(mirror, this.retryPath, 0, startByte)
     return retryOutcome.kind === 'complete'
       ? this.acceptIfIntact(this.retryPath, mirror.url)
       : retryOutcome

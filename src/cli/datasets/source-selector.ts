@@ -10,6 +10,10 @@ import type { LabError } from '../../engine/index.ts'
 /** The first pause before a source is tried again, in units of `tickMs`. It doubles each time. */
 const FIRST_PAUSE_TICKS = 10
 
+/**
+ * A trial is one attempt to download from a source. `count` is how many there have been, and
+ * `nextAtMs` when the next is due.
+ */
 interface TrialHistory {
   count: number
   nextAtMs: number
@@ -44,12 +48,13 @@ export class SourceSelector<Source> {
   /**
    * Estimates how many seconds each other source would take; undefined for one that is due for a
    * trial.
-   * @param isDelivering whether the current source sends anything. If not, it must get the time to
-   * time out, or hosts that send nothing would alternate forever
+   * @param isDelivering whether the current source sends anything. If it does not, sources that
+   * were tried before do not count as due: the current one must run into its timeout, or else
+   * silent hosts would take turns forever
    */
-  estimateOthers(current: Source, isDelivering: boolean): (number | undefined)[] {
+  estimateOthers(currentSource: Source, isDelivering: boolean): (number | undefined)[] {
     return this.sources
-      .filter((source) => source !== current)
+      .filter((source) => source !== currentSource)
       .map((source) =>
         this.isDue(source) && (isDelivering || !this.trials.has(source))
           ? undefined
@@ -59,12 +64,12 @@ export class SourceSelector<Source> {
 
   recordTrial(source: Source, result: Pick<TrialHistory, 'bytesPerSecond' | 'failure'>): void {
     const { failure } = result
-    const count = this.trials.get(source)?.count ?? 0
+    const trialCount = this.trials.get(source)?.count ?? 0
     const retryAfterMs = failure instanceof TransientError ? failure.hints.retryAfterMs : 0
-    const pauseMs = Math.max(FIRST_PAUSE_TICKS * this.tickMs * 2 ** count, retryAfterMs ?? 0)
+    const pauseMs = Math.max(FIRST_PAUSE_TICKS * this.tickMs * 2 ** trialCount, retryAfterMs ?? 0)
     const isPermanentFailure = failure && !(failure instanceof TransientError)
     const nextAtMs = isPermanentFailure ? Number.POSITIVE_INFINITY : performance.now() + pauseMs
-    this.trials.set(source, { ...result, count: count + 1, nextAtMs })
+    this.trials.set(source, { ...result, count: trialCount + 1, nextAtMs })
   }
 
   /** Lets the sources whose failure was transient start over. */

@@ -23,6 +23,7 @@ import { readZipDirectory, readZipEntry, ZipWriter } from './zip.ts'
 
 /** A run between two rounds, with everything needed to continue it. */
 export interface Checkpoint {
+  /** The run's id. */
   run: string
   /** False if each worker was a tab. */
   simulated: boolean
@@ -72,9 +73,10 @@ const SHORT_ARRAYS_ENTRY = 'short.npy'
 /** Contains the crc32 of every other entry, by name. */
 const CHECKSUMS_ENTRY = 'checksums.json'
 /**
- * Shorter arrays have no entry of their own, because compressed messages contain thousands of them.
+ * Arrays with fewer values have no ZIP entry of their own, because compressed messages contain
+ * thousands of them.
  */
-const MIN_ENTRY_LENGTH = 4_096
+const MIN_LONG_ARRAY_LENGTH = 4_096
 
 const shortArrayTypes = {
   Float32Array,
@@ -133,7 +135,7 @@ export async function* streamCheckpoint(
   // Moves the typed arrays of a value into the file, and returns it with placeholders for them.
   const extractArrays = (value: unknown, path: string): unknown => {
     if (isSavedArray(value)) {
-      if (value.length >= MIN_ENTRY_LENGTH) {
+      if (value.length >= MIN_LONG_ARRAY_LENGTH) {
         addEntry(`${path}.npy`, buildNpyHeader(value), viewAsBytes(value))
         return { npy: `${path}.npy` }
       }
@@ -182,10 +184,10 @@ export async function* streamCheckpoint(
  */
 export const packWorker = (
   worker: SimulatedWorkerState,
-  run = 'own',
+  runId = 'own',
 ): Promise<Uint8Array<ArrayBuffer>[]> =>
   writeCheckpoint({
-    run,
+    run: runId,
     simulated: false,
     config: parseRunConfig({ workers: 1 }),
     workers: [worker],

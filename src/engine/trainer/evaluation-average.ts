@@ -1,4 +1,6 @@
-/* The averages of an evaluation, which send as little as they can. */
+/*
+ * Averages the workers' vectors for an evaluation, while sending as few bytes as possible.
+ */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
@@ -14,15 +16,15 @@ const MAX_EVALUATION_TRAFFIC_SHARE = 0.1
  * Estimates the bytes that each worker sends for one value of a mean. With more workers, the
  * all-reduce has more stages (p2p/exchange/slices.ts).
  */
-function estimateBytesPerValue(workers: number): number {
+function estimateBytesPerValue(workerCount: number): number {
   let transfersPerValue = 4
-  if (workers <= 64) transfersPerValue = 3
-  if (workers <= 8) transfersPerValue = 2
-  return (transfersPerValue * Float32Array.BYTES_PER_ELEMENT * (workers - 1)) / workers
+  if (workerCount <= 64) transfersPerValue = 3
+  if (workerCount <= 8) transfersPerValue = 2
+  return (transfersPerValue * Float32Array.BYTES_PER_ELEMENT * (workerCount - 1)) / workerCount
 }
 
 /** Number of bytes of each vector's sha256 that workers compare. */
-const FINGERPRINT_BYTES = 8
+const HASH_BYTES_PER_ARRAY = 8
 
 /**
  * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like
@@ -30,7 +32,7 @@ const FINGERPRINT_BYTES = 8
  * array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2.
  *
  * Resolves with false, without averaging, if evaluations would exceed their share of the traffic.
- * All workers reach the same decision, because it uses the mean of their `sentBytes`. Null means no
+ * All workers reach the same decision, because it uses the mean of their `sentBytes`. A `sentBytes` of null means no
  * limit.
  */
 export async function averageWhatDiffers(
@@ -38,38 +40,38 @@ export async function averageWhatDiffers(
   communicator: Communicator,
   sentBytes: SentBytes | null,
 ): Promise<boolean> {
-  const { size } = communicator
-  const fingerprints = arrays.flatMap(({ values }) => [
+  const { size: workerCount } = communicator
+  const hashBytes = arrays.flatMap(({ values }) => [
     ...sha256(new Uint8Array(values.buffer, values.byteOffset, values.byteLength)).subarray(
       0,
-      FINGERPRINT_BYTES,
+      HASH_BYTES_PER_ARRAY,
     ),
   ])
-  const summary = Float32Array.from([
-    ...fingerprints,
-    ...fingerprints.map((byte) => byte * byte),
+  const hashesAndTraffic = Float32Array.from([
+    ...hashBytes,
+    ...hashBytes.map((byte) => byte * byte),
     sentBytes?.payload ?? 0,
     sentBytes?.control ?? 0,
   ])
-  await communicator.average([asEvaluationArray(summary)])
+  await communicator.average([asEvaluationArray(hashesAndTraffic)])
   // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them
   // exactly.
-  const sums = Array.from(summary, (mean) => Math.round(mean * size))
-  const isByteSame = fingerprints.map(
-    (_, i) => size * sums[fingerprints.length + i] === sums[i] * sums[i],
+  const sums = Array.from(hashesAndTraffic, (mean) => Math.round(mean * workerCount))
+  const isByteSame = hashBytes.map(
+    (_, i) => workerCount * sums[hashBytes.length + i] === sums[i] * sums[i],
   )
   const differingArrays = arrays.filter(
     (_, arrayIndex) =>
       !isByteSame
-        .slice(arrayIndex * FINGERPRINT_BYTES, (arrayIndex + 1) * FINGERPRINT_BYTES)
+        .slice(arrayIndex * HASH_BYTES_PER_ARRAY, (arrayIndex + 1) * HASH_BYTES_PER_ARRAY)
         .every(Boolean),
   )
   if (differingArrays.length === 0) return true
-  const [meanPayloadBytes, meanControlBytes] = summary.subarray(2 * fingerprints.length)
+  const [meanPayloadBytes, meanControlBytes] = hashesAndTraffic.subarray(2 * hashBytes.length)
   // The factor 2 reserves the bytes of the final evaluation, which always sends its models.
   const expectedBytes =
     2 *
-    estimateBytesPerValue(size) *
+    estimateBytesPerValue(workerCount) *
     differingArrays.reduce((sum, { values }) => sum + values.length, 0)
   // Earlier evaluations are counted among the control bytes, and training among the payload.
   if (

@@ -142,10 +142,10 @@ function SmoothingControl() {
 }
 
 /** With more workers than this, the legend shortens their names. */
-const MAX_FULL_NAMES = 6
+const MAX_WORKERS_WITH_FULL_NAMES = 6
 
 /** The legend of the workers, and the controls for smoothing and the x axis. */
-export function ChartBar({ workers }: { workers: ChartLine[] }) {
+export function ChartBar({ workers: workerLines }: { workers: ChartLine[] }) {
   const axis = useLab((state) => state.xAxis)
   const ownRank = useLab(findOwnRank)
   const stepOrRound = useLab(getShownProgressUnit)
@@ -157,13 +157,13 @@ export function ChartBar({ workers }: { workers: ChartLine[] }) {
   return (
     <div className="chart-bar">
       <ul className="worker-legend" aria-label={pageTexts.regions.workers}>
-        {workers.map(({ rank, name }) => (
+        {workerLines.map(({ rank, name }) => (
           <li key={rank} className="cut">
             <WorkerName
               rank={rank}
               name={name}
               isSelf={rank === ownRank}
-              isAbbreviated={workers.length > MAX_FULL_NAMES}
+              isAbbreviated={workerLines.length > MAX_WORKERS_WITH_FULL_NAMES}
             />
           </li>
         ))}

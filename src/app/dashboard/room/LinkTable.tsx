@@ -115,8 +115,8 @@ function describeDirectLinks(
   // waits only for the network. The others also wait for it to compute, which direct links would
   // not change.
   const waitsMs = metrics.listWorkers().flatMap((worker) => {
-    const times = averageStepTimes(worker, RECENT_STEP_COUNT)
-    return times ? [times.parts.send + times.parts.wait] : []
+    const stepTimes = averageStepTimes(worker, RECENT_STEP_COUNT)
+    return stepTimes ? [stepTimes.parts.send + stepTimes.parts.wait] : []
   })
   const minWaitMs = Math.min(...waitsMs)
   return Number.isFinite(minWaitMs) && minWaitMs >= MIN_SAVING_MS

@@ -31,8 +31,8 @@ export function placeTiles(
     workerCount === 1 || (graph === 'star' && workerCount > MAX_SIMPLE_LAYOUT_TILES) ? 1 : 0
   const ringCount = workerCount - hubCount
   // The semi-axes of the ellipse.
-  const a = (width - tileSize.width) / 2 - MARGIN
-  const b = (height - tileSize.height) / 2 - MARGIN
+  const semiAxisX = (width - tileSize.width) / 2 - MARGIN
+  const semiAxisY = (height - tileSize.height) / 2 - MARGIN
   // With an even count, rank 0 is to the left of the top, so that four workers form a square, not a
   // diamond.
   const turnFractions = Array.from(
@@ -42,7 +42,7 @@ export function placeTiles(
   // With equal angles, many tiles would touch at the narrow ends of the ellipse.
   const angles = turnFractions.map((fraction) =>
     ringCount > MAX_SIMPLE_LAYOUT_TILES
-      ? findAngleAtArcFraction(fraction, a / tileSize.width, b / tileSize.height)
+      ? findAngleAtArcFraction(fraction, semiAxisX / tileSize.width, semiAxisY / tileSize.height)
       : 2 * Math.PI * fraction,
   )
   // Stretch the positions so that the outermost tiles reach the edges. A hub has no entry, and so
@@ -50,8 +50,8 @@ export function placeTiles(
   const xs = rescaleToUnitRange(angles.map(Math.sin))
   const ys = rescaleToUnitRange(angles.map(Math.cos))
   return Array.from({ length: workerCount }, (_, rank) => ({
-    x: width / 2 + a * (xs[rank - hubCount] ?? 0),
-    y: height / 2 - b * (ys[rank - hubCount] ?? 0),
+    x: width / 2 + semiAxisX * (xs[rank - hubCount] ?? 0),
+    y: height / 2 - semiAxisY * (ys[rank - hubCount] ?? 0),
   }))
 }
 
@@ -67,21 +67,21 @@ const SEGMENT_COUNT = 360
 
 /**
  * Returns the angle, clockwise from the top, at this fraction of the perimeter of an ellipse with
- * the semi-axes `a` and `b`. Lengths are measured in the maximum norm, as tiles are rectangles.
+ * the semi-axes `semiAxisX` and `semiAxisY`. Lengths are measured in the maximum norm, as tiles are rectangles.
  */
-function findAngleAtArcFraction(fraction: number, a: number, b: number): number {
+function findAngleAtArcFraction(fraction: number, semiAxisX: number, semiAxisY: number): number {
   const segmentAngle = (2 * Math.PI) / SEGMENT_COUNT
   const segmentLengths = Array.from({ length: SEGMENT_COUNT }, (_, i) =>
     Math.max(
-      Math.abs(a * Math.cos((i + 0.5) * segmentAngle)),
-      Math.abs(b * Math.sin((i + 0.5) * segmentAngle)),
+      Math.abs(semiAxisX * Math.cos((i + 0.5) * segmentAngle)),
+      Math.abs(semiAxisY * Math.sin((i + 0.5) * segmentAngle)),
     ),
   )
   let remainingLength =
     (fraction - Math.floor(fraction)) * segmentLengths.reduce((sum, length) => sum + length, 0)
-  const segment = segmentLengths.findIndex((length) => {
+  const segmentIndex = segmentLengths.findIndex((length) => {
     remainingLength -= length
     return remainingLength <= 0
   })
-  return (segment + 1 + remainingLength / segmentLengths[segment]) * segmentAngle
+  return (segmentIndex + 1 + remainingLength / segmentLengths[segmentIndex]) * segmentAngle
 }

@@ -49,9 +49,9 @@ export function leaveLesson(): void {
 }
 
 /** Puts the settings of a trial into the form. */
-export function chooseTrial(position: LessonPosition, trial: number): void {
+export function chooseTrial(position: LessonPosition, trialIndex: number): void {
   useLab.setState({
-    draft: listTrialDrafts(position)[trial],
+    draft: listTrialDrafts(position)[trialIndex],
     simulated: isLessonSimulated(position),
   })
 }
@@ -71,25 +71,27 @@ export function findChosenTrial(
   const serializeConfig = (formValues: typeof draft) =>
     JSON.stringify(checkRunDraft(formValues, tabWorkerCount).config)
   const formConfigJson = serializeConfig(draft)
-  return listTrialDrafts(position).findIndex((trial) => serializeConfig(trial) === formConfigJson)
+  return listTrialDrafts(position).findIndex(
+    (trialDraft) => serializeConfig(trialDraft) === formConfigJson,
+  )
 }
 
 /** Returns the form's controls that the lesson shows; null means all of them. */
 export const getShownControls = ({
-  lesson,
+  lesson: lessonPosition,
   showsAllControls,
 }: Pick<LabState, 'lesson' | 'showsAllControls'>): readonly ControlName[] | null =>
-  showsAllControls ? null : (lesson?.lesson.controls ?? null)
+  showsAllControls ? null : (lessonPosition?.lesson.controls ?? null)
 
 /**
  * Returns the panels that the lesson's step shows in the current view; null means the whole view.
  */
 export function getShownPanels({
-  lesson,
+  lesson: lessonPosition,
   showsAllControls,
   view,
 }: Pick<LabState, 'lesson' | 'showsAllControls' | 'view'>): readonly string[] | null {
-  if (!lesson || showsAllControls) return null
-  const step = getLessonStep(lesson)
+  if (!lessonPosition || showsAllControls) return null
+  const step = getLessonStep(lessonPosition)
   return step.view === view ? (step.panels ?? null) : null
 }

@@ -1,6 +1,7 @@
 /*
- * What the extra "experiments" adds to the page: the view "Compare", exports of notebooks and
- * reports, and the records of the leaderboard.
+ * What the optional feature (*extra*) "experiments" adds to the page: the view "Compare", exports
+ * of notebooks and reports, and records, which are the entries of the leaderboard. The keys of
+ * `parts` name the places of the page where these components appear.
  */
 
 import { Menu } from '@mantine/core'

@@ -21,9 +21,9 @@ import type { OnnxImport } from '../import/index.ts'
 export async function importModelFromFlags({
   model,
   normalization,
-  from,
+  from: fromFlag,
   layers,
-  config,
+  config: configFlag,
 }: Record<string, unknown>) {
   const createFlagError = (field: string, message: string) => new ConfigError([{ field, message }])
   if (!isOnnxFile(model)) {
@@ -34,7 +34,7 @@ export async function importModelFromFlags({
       )
     return undefined
   }
-  if (from !== undefined)
+  if (fromFlag !== undefined)
     throw createFlagError(
       '--model',
       `got ${model}, but the file of --from has its own layers and weights; leave one of them out`,
@@ -43,15 +43,16 @@ export async function importModelFromFlags({
     throw createFlagError('--layers', `not allowed with --model ${model}, which has its own`)
   return importOnnxFile(
     model,
-    (normalization as string | undefined) ?? (await readConfiguredNormalization(config)),
+    (normalization as string | undefined) ?? (await readConfiguredNormalization(configFlag)),
   )
 }
 
 /**
  * Returns the normalization of the imported model in the settings of --config, if they have one.
  */
-async function readConfiguredNormalization(config: unknown): Promise<string | undefined> {
-  const { model, layers } = (await readGivenSettings({ config })).given as Partial<RunConfig>
+async function readConfiguredNormalization(configFlag: unknown): Promise<string | undefined> {
+  const { model, layers } = (await readGivenSettings({ config: configFlag }))
+    .given as Partial<RunConfig>
   if (!isImported({ model, layers })) return undefined
   const { normalization } = readLayerGraph(layers)
   return normalization === 'dataset' ? normalization : `${normalization.mean}/${normalization.std}`

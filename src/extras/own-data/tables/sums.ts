@@ -54,25 +54,25 @@ export function computeTableSums(
   table: Table,
   { version, label, columns }: ColumnSelection,
 ): bigint[] {
-  const { rows, columns: labeledColumns } = selectLabeledRows(table, label)
+  const { rows: rowCount, columns: labeledColumns } = selectLabeledRows(table, label)
   const findColumn = createNameLookup(labeledColumns)
   const findOutlinedColumn = createNameLookup(getTableOutline(table).columns)
   const columnSums = [label, ...columns].flatMap((column) => {
     if (column.kind !== 'category') {
-      const values = readColumnNumbers(findColumn(column.name), rows, column.unit)
+      const values = readColumnNumbers(findColumn(column.name), rowCount, column.unit)
       // Outliers are clipped, except in the label and under the legacy rules, which have no
       // version.
       return computeMoments(version && column !== label ? winsorizeOutliers(values) : values)
     }
     const listedKeys = new Set(findOutlinedColumn(column.name)?.categories?.map(toNameKey))
     const counts = new Uint32Array(column.categories.length)
-    for (const code of readCategoryCodes(findColumn(column.name), column.categories, rows))
+    for (const code of readCategoryCodes(findColumn(column.name), column.categories, rowCount))
       if (code >= 0) counts[code]++
     return column.categories.map((name, code) =>
       BigInt(listedKeys.has(toNameKey(name)) ? counts[code] : 0),
     )
   })
-  return [BigInt(rows), ...columnSums]
+  return [BigInt(rowCount), ...columnSums]
 }
 
 /**
@@ -85,7 +85,7 @@ function computeMoments(cells: Float64Array): bigint[] {
   if (firstValue === undefined) return [0n, 0n, 0n]
   let presentCount = 0
   let offsetSum = 0
-  let squares = 0
+  let squaredDeviationSum = 0
   for (let row = 0; row < cells.length; row++)
     if (!Number.isNaN(cells[row])) {
       presentCount++
@@ -93,13 +93,13 @@ function computeMoments(cells: Float64Array): bigint[] {
     }
   const mean = firstValue + offsetSum / presentCount
   for (let row = 0; row < cells.length; row++)
-    if (!Number.isNaN(cells[row])) squares += (cells[row] - mean) * (cells[row] - mean)
-  const [count, center] = [BigInt(presentCount), toFixedPoint(mean)]
+    if (!Number.isNaN(cells[row])) squaredDeviationSum += (cells[row] - mean) * (cells[row] - mean)
+  const [count, fixedPointMean] = [BigInt(presentCount), toFixedPoint(mean)]
   return [
     count,
-    count * center,
-    BigInt(Math.round(squares * Number(FIXED_POINT_ONE * FIXED_POINT_ONE))) +
-      count * center * center,
+    count * fixedPointMean,
+    BigInt(Math.round(squaredDeviationSum * Number(FIXED_POINT_ONE * FIXED_POINT_ONE))) +
+      count * fixedPointMean * fixedPointMean,
   ]
 }
 
@@ -135,20 +135,21 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
               shares: columnSums.map((count) => roundToDigits(Number(count) / rowCount, 3)),
             }
       }
-      const [count, total, squares] = columnSums
+      const [count, valueSum, sumOfSquares] = columnSums
       if (count <= 0n) return null
       const deviation =
-        Math.sqrt(Number((squares * count - total * total) / (count * count))) /
+        Math.sqrt(Number((sumOfSquares * count - valueSum * valueSum) / (count * count))) /
         Number(FIXED_POINT_ONE)
-      const mean = Number(total / count) / Number(FIXED_POINT_ONE)
-      const hasGaps = rowCount - Number(count) >= MIN_ROWS_PER_CATEGORY
+      const mean = Number(valueSum / count) / Number(FIXED_POINT_ONE)
+      // A column gets a missing-value indicator only if enough of its rows lack a value.
+      const hasMissingValues = rowCount - Number(count) >= MIN_ROWS_PER_CATEGORY
       return deviation > 0
         ? {
             name,
             kind: column.kind,
             mean: roundToDigits(mean, 12),
             deviation: roundToDigits(deviation, 4),
-            hasGaps,
+            hasGaps: hasMissingValues,
             ...(column.unit && { unit: column.unit }),
           }
         : null
@@ -192,12 +193,12 @@ export function splitSumsIntoLimbs(sums: readonly bigint[]): Float32Array {
 }
 
 /** Recovers the sums over all workers from the means of their limbs. */
-export function recoverSumsFromLimbs(means: Float32Array, workers: number): bigint[] {
+export function recoverSumsFromLimbs(means: Float32Array, workerCount: number): bigint[] {
   return Array.from({ length: means.length / LIMBS_PER_SUM }, (_, i) => {
     const limbs = means.subarray(i * LIMBS_PER_SUM, (i + 1) * LIMBS_PER_SUM)
     const total = limbs.reduceRight(
       (higherLimbs, mean) =>
-        (higherLimbs << BigInt(LIMB_BITS)) + BigInt(Math.round(mean * workers) || 0),
+        (higherLimbs << BigInt(LIMB_BITS)) + BigInt(Math.round(mean * workerCount) || 0),
       0n,
     )
     return BigInt.asIntN(LIMBS_PER_SUM * LIMB_BITS, total)

@@ -96,14 +96,14 @@ function renderSettingsTable(settings: ReturnType<typeof listFormattedSettings>)
     ({ label, value, defaultValue }) =>
       `<tr${value === defaultValue ? '' : ' class="changed"'}><th scope="row">${escapeText(label)}</th><td>${escapeText(value)}</td><td class="dim">${escapeText(defaultValue)}</td></tr>`,
   )
-  const heads = reportTexts.settingColumns
+  const headerCells = reportTexts.settingColumns
     .map((name) => `<th scope="col">${escapeText(name)}</th>`)
     .join('')
-  return `<table><thead><tr>${heads}</tr></thead><tbody>${rows.join('')}</tbody></table>`
+  return `<table><thead><tr>${headerCells}</tr></thead><tbody>${rows.join('')}</tbody></table>`
 }
 
 function listResultFacts(
-  { id, end, config, backends, simulated, parameters, seats }: StoredRun,
+  { id, end, config, backends, simulated, parameters: parameterCount, seats }: StoredRun,
   metrics: MetricsStore,
 ): Facts {
   const {
@@ -123,28 +123,28 @@ function listResultFacts(
   } = summarizeRun({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   const labels = reportTexts.facts
   const scoreLabels = chartTexts.results[getTask(config)]
-  const gap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
+  const spectralGap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
   const backendNames = [...new Set(backends.flatMap((backend) => backend?.name ?? []))]
   const bytesByKind = payloadKinds
     .filter((kind) => sentBytes.byKind[kind] > 0)
     .map((kind) => `${chartTexts.sentParts[kind]} ${formatBytes(sentBytes.byKind[kind])}`)
-  const isWithClients = usesClientSampling(config)
+  const samplesClients = usesClientSampling(config)
   const facts: (readonly [string, string | null])[] = [
     [scoreLabels.averaged, formatRunScore(config, { accuracy, loss, regression }, 'averaged')],
     [
       scoreLabels.mean,
-      isWithClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'mean'),
+      samplesClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'mean'),
     ],
     [
       scoreLabels.worst,
-      isWithClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'worst'),
+      samplesClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'worst'),
     ],
     ['Averaged model tested on', describeTestSets(tested, config).averaged],
-    ['Workers tested on', isWithClients ? null : describeTestSets(tested, config).own],
+    ['Workers tested on', samplesClients ? null : describeTestSets(tested, config).own],
     ...listSecondaryMetrics({ regression, classification }),
     [
       labels.consensus,
-      isWithClients || consensusDistance === null ? null : formatNumber(consensusDistance),
+      samplesClients || consensusDistance === null ? null : formatNumber(consensusDistance),
     ],
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
     [labels.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
@@ -157,7 +157,7 @@ function listResultFacts(
       relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost),
     ],
     [labels.epsilon(getPrivacyUnit(config)), formatRunEpsilon(config, simulated, metrics)],
-    [isWithClients ? labels.rounds : labels.steps, formatCount(steps)],
+    [samplesClients ? labels.rounds : labels.steps, formatCount(steps)],
     [labels.seconds, formatDuration(wallSeconds)],
     [
       labels.rate(getDataNouns(config.dataset)),
@@ -168,10 +168,10 @@ function listResultFacts(
       `${seats.map(({ name }) => name).join(', ')}${simulated ? ` (${pageTexts.simulated})` : ''}`,
     ],
     [labels.backend, backendNames.length > 0 ? backendNames.join(', ') : null],
-    [labels.parameters, parameters === null ? null : formatCount(parameters)],
+    [labels.parameters, parameterCount === null ? null : formatCount(parameterCount)],
     [
       isTimeVarying(config.topology) ? labels.meanGap : labels.gap,
-      gap === null ? null : formatNumber(gap),
+      spectralGap === null ? null : formatNumber(spectralGap),
     ],
     [labels.sha256, parametersSha256],
     [labels.run, id],
@@ -184,10 +184,14 @@ function renderClassSection(
   metrics: MetricsStore,
   seats: StoredRun['seats'],
 ): string {
-  const latest = findLatestClassAccuracies(metrics)
-  if (!latest || latest.workers[0].accuracies.length === 0 || getTask(config) !== 'classification')
+  const classAccuracies = findLatestClassAccuracies(metrics)
+  if (
+    !classAccuracies ||
+    classAccuracies.workers[0].accuracies.length === 0 ||
+    getTask(config) !== 'classification'
+  )
     return ''
-  const { step, workers, averaged } = latest
+  const { step, workers, averaged } = classAccuracies
   const workerColumns = workers.map(({ rank, accuracies }) => ({
     name: seats[rank]?.name ?? String(rank),
     values: accuracies,

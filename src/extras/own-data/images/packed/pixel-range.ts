@@ -44,6 +44,8 @@ export function measureExtent(name: string, values: ArrayLike<number>): Extent {
     .map((_, i) => values[(i * 1_000_003) % values.length])
     .filter(Boolean)
     .sort()
+  // This many values at each end count as outliers. In a tiny sample, the lookups below fall back
+  // to the minimum and maximum.
   const tailCount = sample.length > 20 ? Math.ceil(OUTLIER_SHARE * sample.length) : sample.length
   return {
     min,
@@ -63,18 +65,18 @@ export function inferPixelRange(extents: readonly Extent[]): { range: PixelRange
   const low = extents.reduce((bound, extent) => Math.min(bound, extent.low), 0)
   const max = extents.reduce((bound, extent) => Math.max(bound, extent.max), 0)
   const high = extents.reduce((bound, extent) => Math.max(bound, extent.high), 0)
-  const areBytes =
+  const mayBeBytes =
     high > MAX_STANDARDIZED || (low >= 0 && extents.every(({ areIntegers }) => areIntegers))
   const standardRanges: PixelRange[] = [
     [0, 1],
     [-1, 1],
-    ...(areBytes ? [[0, 255] as PixelRange] : []),
+    ...(mayBeBytes ? [[0, 255] as PixelRange] : []),
   ]
-  const isFitting = ([black, white]: PixelRange) =>
+  const fitsValues = ([black, white]: PixelRange) =>
     low >= black - OVERSHOOT_SHARE * white && high <= white + OVERSHOOT_SHARE * white
-  // Otherwise the range reaches beyond each quantile by twice their distance, but not beyond the
-  // values.
-  const range = standardRanges.find(isFitting) ?? [
+  // If no standard range fits, the range extends beyond `low` and `high` by twice the distance
+  // between them, but not beyond `min` and `max`.
+  const range = standardRanges.find(fitsValues) ?? [
     Math.max(min, 3 * low - 2 * high),
     Math.min(max, 3 * high - 2 * low),
   ]

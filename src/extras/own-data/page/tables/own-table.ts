@@ -27,13 +27,13 @@ import {
 import { inThread } from '../threads.ts'
 import { tableTexts } from './texts.ts'
 
-const words = tableTexts.file
+const fileTexts = tableTexts.file
 
 const MAX_OWNERS = 32
 
 /**
- * Stands for a round-robin split into three parts, in place of the name of an owner column, which
- * is never blank.
+ * A value of `owners` that divides the rows round-robin into three parts. It cannot be mistaken for
+ * the name of a column, which is never blank.
  */
 export const ROUND_ROBIN = ' '
 
@@ -50,7 +50,7 @@ export interface ChosenFiles {
   missing: string
   /**
    * Words that never count as missing, with semicolons between them. Release 0.1.0 did not store
-   * this field and the next two; such a source is read by that release's rules.
+   * `notMissing`, `types` and `version`; files that it has stored are read by that release's rules.
    */
   notMissing?: string
   types?: CellOptions['types']
@@ -96,19 +96,20 @@ export const useOwnTable = create<OwnTable & ReadingStatus>()(() => ({
 }))
 
 /** Ends the reading of a file when another one is chosen. */
-let readingAbort: AbortController | null = null
+let readingAbortController: AbortController | null = null
 
 /**
- * Reads the files of a source in place of this tab's table. If that fails, the table stays, and
- * `problem` says why.
+ * Reads the chosen files, which replace this tab's table. If that fails, the table stays, `problem`
+ * says why, and the result is false.
  */
-export async function readChosenFiles(source: ChosenFiles): Promise<boolean> {
-  const { files, sheet, types, version } = source
-  if (files.length > MAX_OWNERS) return reportTableProblem(words.tooMany(files.length, MAX_OWNERS))
-  readingAbort?.abort()
-  readingAbort = new AbortController()
-  const { signal } = readingAbort
-  const [missing, notMissing] = [source.missing, source.notMissing].map((text = '') =>
+export async function readChosenFiles(chosenFiles: ChosenFiles): Promise<boolean> {
+  const { files, sheet, types, version } = chosenFiles
+  if (files.length > MAX_OWNERS)
+    return reportTableProblem(fileTexts.tooMany(files.length, MAX_OWNERS))
+  readingAbortController?.abort()
+  readingAbortController = new AbortController()
+  const { signal } = readingAbortController
+  const [missing, notMissing] = [chosenFiles.missing, chosenFiles.notMissing].map((text = '') =>
     text.split(';').flatMap((word) => word.trim() || []),
   )
   const cellOptions = {
@@ -131,7 +132,7 @@ export async function readChosenFiles(source: ChosenFiles): Promise<boolean> {
         ),
       signal,
     )
-    useOwnTable.setState({ ...deriveTables(source, fileTables), progress: null })
+    useOwnTable.setState({ ...deriveTables(chosenFiles, fileTables), progress: null })
     return true
   } catch (error) {
     return reportTableProblem(getErrorMessage(error))
@@ -155,7 +156,7 @@ const defaultOptions = {
 /** Opens files that the user has chosen, dropped or pasted. */
 export async function openTables(files: readonly File[]): Promise<void> {
   showScreen('table')
-  if (isActive(useLab.getState().run)) reportTableProblem(words.whileTraining)
+  if (isActive(useLab.getState().run)) reportTableProblem(fileTexts.whileTraining)
   else if (files.length > 0)
     await readChosenFiles({
       ...defaultOptions,
@@ -185,12 +186,13 @@ export async function openExampleTable({
 }
 
 export function divideTable(changes: Partial<Pick<ChosenFiles, 'owners' | 'only'>>): void {
-  const { source, fileTables } = useOwnTable.getState()
-  if (source) useOwnTable.setState(deriveTables({ ...source, only: '', ...changes }, fileTables))
+  const { source: chosenFiles, fileTables } = useOwnTable.getState()
+  if (chosenFiles)
+    useOwnTable.setState(deriveTables({ ...chosenFiles, only: '', ...changes }, fileTables))
 }
 
 export const removeTable = (): void =>
-  changeWithUndo(useOwnTable, { ...noTable, problem: null }, words.removed)
+  changeWithUndo(useOwnTable, { ...noTable, problem: null }, fileTexts.removed)
 
 /** Returns the columns by which a table can be divided, with the owners in each. */
 export const listOwnerColumns = (table: Table): { name: string; owners: string[] }[] =>
@@ -198,22 +200,24 @@ export const listOwnerColumns = (table: Table): { name: string; owners: string[]
     owners.length > 1 && owners.length <= MAX_OWNERS ? [{ name, owners }] : [],
   )
 
-function deriveTables(source: ChosenFiles, fileTables: readonly Table[]): OwnTable {
+function deriveTables(chosenFiles: ChosenFiles, fileTables: readonly Table[]): OwnTable {
   const [firstTable] = fileTables
   const ownerColumn =
-    fileTables.length === 1 ? createNameLookup(firstTable.columns)(source.owners) : undefined
+    fileTables.length === 1 ? createNameLookup(firstTable.columns)(chosenFiles.owners) : undefined
   const ownerNames =
-    ownerColumn && listOwnerColumns(firstTable).find(({ name }) => name === source.owners)?.owners
-  const isRoundRobin = fileTables.length === 1 && source.owners === ROUND_ROBIN
+    ownerColumn &&
+    listOwnerColumns(firstTable).find(({ name }) => name === chosenFiles.owners)?.owners
+  const isRoundRobin = fileTables.length === 1 && chosenFiles.owners === ROUND_ROBIN
   let ownerTables = fileTables
   if (ownerNames) ownerTables = splitTableByOwner(firstTable, ownerColumn, ownerNames)
-  else if (isRoundRobin) ownerTables = splitTableRoundRobin(firstTable, [1, 2, 3].map(words.part))
-  const chosenTable = ownerTables.find(({ name }) => name === source.only)
+  else if (isRoundRobin)
+    ownerTables = splitTableRoundRobin(firstTable, [1, 2, 3].map(fileTexts.part))
+  const chosenTable = ownerTables.find(({ name }) => name === chosenFiles.only)
   const undividedTable = ownerNames
     ? { ...firstTable, columns: firstTable.columns.filter((other) => other !== ownerColumn) }
     : firstTable
   return {
-    source,
+    source: chosenFiles,
     fileTables,
     ownerTables,
     activeTables: chosenTable ? [chosenTable] : ownerTables,
