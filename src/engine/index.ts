@@ -290,7 +290,7 @@ export { DELTA } from './protection/accountant.ts'
 export {
   attackNames,
   countAssumedByzantine,
-  DIVERGED,
+  DIVERGED_MESSAGE,
   getAttackFactor,
   isAttacker,
   robustAggregationNames,

@@ -119,6 +119,8 @@ export function createLabApp(
         setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache'),
       }),
     )
+    // The manual has its own route only in a checkout of the repository, not in the installed
+    // package.
     if (!isPackage) app.use('/manual', createManualRoute())
     app.use(
       (request, response) =>
@@ -223,6 +225,10 @@ function createDatasetRoutes(root: string, datasetManager: DatasetManager): Rout
     void datasetManager.prepare(name)
     response.status(202).json({})
   })
+  /**
+   * The first request for the pretrained backbone starts its download. Until it is ready, requests
+   * get its progress.
+   */
   router.get(`/datasets/${backbone.packed.path}`, async (_request, response, next) => {
     if ((await datasetManager.getStatus(BACKBONE_NAME)).state === 'on-demand')
       void datasetManager.prepare(BACKBONE_NAME)

@@ -52,8 +52,8 @@ export function mountPeerServer(
   })
   const connectedIds = new Set<string>()
   const queueLimit = new TokenBucket(MAX_QUEUED_BYTES, MAX_QUEUED_BYTES_PER_SECOND)
-  const canDeliver = (to: string, bytes: number) =>
-    connectedIds.has(to) || queueLimit.take(bytes) === 0
+  const canDeliver = (recipientId: string, bytes: number) =>
+    connectedIds.has(recipientId) || queueLimit.take(bytes) === 0
   const peerServer = ExpressPeerServer(server, {
     path: '/',
     alive_timeout: HEARTBEAT_TIMEOUT_MS,
@@ -164,10 +164,13 @@ function pingClients(clients: Set<SignalingSocket>): void {
   }
 }
 
-/** An offer is about a kilobyte. */
+/** The limit for one signaling message. A WebRTC offer is about a kilobyte. */
 const MAX_SIGNAL_BYTES = 64 * 1024
-/** PeerJS uses three levels. Much deeper messages can be parsed, but not turned into text again. */
-const MAX_DEPTH = 8
+/**
+ * The payloads of PeerJS are nested three levels deep. Much deeper JSON can be parsed, but not
+ * turned into text again.
+ */
+const MAX_PAYLOAD_DEPTH = 8
 /** A tab that joins the largest room sends about 600 kB at once. */
 const BURST_BYTES = 4_000_000
 const BYTES_PER_SECOND = 500_000
@@ -185,7 +188,7 @@ const signalingMessageSchema = z.union([
   z.object({
     type: z.enum(['OFFER', 'ANSWER', 'CANDIDATE']),
     dst: peerIdSchema,
-    payload: z.unknown().refine((value) => isShallow(value, MAX_DEPTH)),
+    payload: z.unknown().refine((value) => isShallow(value, MAX_PAYLOAD_DEPTH)),
   }),
 ])
 

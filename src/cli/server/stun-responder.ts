@@ -7,7 +7,10 @@
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { once } from 'node:events'
 
-/** It never listens to the network, where forged requests could aim its answers at others. */
+/**
+ * The server listens on loopback only, because forged requests from the network could aim its
+ * answers at others.
+ */
 const HOST = '127.0.0.1'
 
 const HEADER_BYTES = 20

@@ -39,6 +39,7 @@ export class Visitors {
     }
     tabsByRoom.delete(presence.room)
     const [mostActiveRoom = null] = [...tabsByRoom]
+      /** tabs.every( => A single tab can keep its room from being suggested. */
       .filter(([, tabs]) => tabs.every(({ doing }) => doing !== 'wants no company'))
       .map(([room, tabs]) => ({
         room,

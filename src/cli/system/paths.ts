@@ -39,7 +39,10 @@ export const terminalCommand = findCommandForTerminal()
  * The beginning of a command for display on the lab's pages. It reveals no folder of this computer.
  */
 export const commandOnPages = findCommandForPages()
-/** The folder of the built lab. */
+/**
+ * The folder of the built lab. `placeFor` gives a folder in the project, or one of the user's own
+ * if the project cannot be written to.
+ */
 export const builtLabFolder = isPackage ? path.join(projectFolder, 'dist') : placeFor('dist')
 
 /**

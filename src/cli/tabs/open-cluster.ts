@@ -134,6 +134,7 @@ async function prepareData(
 ): Promise<void> {
   const onProgress = ({ stage, fraction }: DatasetProgress) =>
     emit({ type: 'preparing', stage, fraction })
+  // The data set `shapes10` is built in, and needs no preparation.
   if (dataset !== 'shapes10') await ensureDataset(dataset, { onProgress, signal })
   if (usesBackbone({ startFrom, model })) await ensureBackbone({ onProgress, signal })
 }

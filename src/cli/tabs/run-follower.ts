@@ -21,6 +21,7 @@ export class RunFollower {
   constructor(
     public page: Page,
     private readonly listPages: () => Page[],
+    /** An earlier run that the page may still show, and that is ignored. */
     private previousRunId?: string,
   ) {}
 

@@ -56,6 +56,7 @@ export class TabCluster {
     private readonly server: LabServer | null,
     private readonly stateTransfer: WorkerStateTransfer,
     readonly url: string,
+    /** The number of tabs that draw their dashboard. */
     private readonly drawnTabs: number,
   ) {
     context.on('page', (page) =>
@@ -314,6 +315,7 @@ async function copyArraysToPage(page: Page, arrays: Record<string, ArrayBufferVi
  * Replaces errors of Playwright by a sentence for the user. The lab's own errors stay as they are.
  */
 function toTabsError(cause: unknown, browser: Browser): unknown {
+  // Only the lab's own errors have a `kind`.
   if (!(cause instanceof Error) || 'kind' in cause) return cause
   const createError = (message: string) => new TabsError(message, { cause })
   if (!browser.isConnected()) return createError(BROWSER_ENDED_MESSAGE)

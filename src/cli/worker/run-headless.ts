@@ -20,7 +20,7 @@ import { leaveRoom, startHeadlessWorkers } from './start-workers.ts'
 const POLL_MS = 100
 const JOIN_TIMEOUT_MS = 120_000
 
-/** The run of the workers failed. */
+/** The error for a run that has failed, or whose workers did not find each other. */
 class HeadlessRunError extends Error {
   readonly kind = 'headless'
 }

@@ -34,12 +34,12 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ beta, lambda }, { model: x, memory, compressor }) {
     const m = memory.vector('m')
     const e = memory.vector('e')
-    const point = memory.scratch()
+    const gradientPoint = memory.scratch()
     return {
       model: x,
       async step(context) {
-        point.set(x).add(-lambda, e)
-        m.scale(beta).add(1, await context.gradient(point))
+        gradientPoint.set(x).add(-lambda, e)
+        m.scale(beta).add(1, await context.gradient(gradientPoint))
         e.add(context.learningRate, m)
         const sent = await compressor.compress(e, context.step)
         const mean = await context.averageMessage(sent)

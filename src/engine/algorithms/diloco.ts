@@ -52,10 +52,17 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ outerBeta, outerLr, ...localStepSettings }, parts) {
     const [u, d] = [parts.memory.vector('u'), parts.memory.scratch()]
-    return createWithOuterStep(localStepSettings, parts, { momentum: u }, (x, start) => {
-      u.scale(outerBeta).add(1, d.set(start).add(-1, x))
-      const isNesterov = true
-      takeMomentumStep(x.set(start), u, d, outerLr, outerBeta, isNesterov)
-    })
+    // The callback is the outer step. It is called at the end of a round, when x is the workers'
+    // average.
+    return createWithOuterStep(
+      localStepSettings,
+      parts,
+      { momentum: u },
+      (x, modelAtRoundStart) => {
+        u.scale(outerBeta).add(1, d.set(modelAtRoundStart).add(-1, x))
+        const isNesterov = true
+        takeMomentumStep(x.set(modelAtRoundStart), u, d, outerLr, outerBeta, isNesterov)
+      },
+    )
   },
 }

@@ -40,8 +40,8 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create({ beta }, { model: x, memory, compressor }) {
     const m = memory.vector('m')
-    // These are h and q in the pseudocode. Their names in the memory are those of stored
-    // checkpoints.
+    // In the pseudocode, `ownEstimate` is h and `meanEstimate` is q. Their keys in `memory` differ
+    // from that, because stored checkpoints use these keys.
     const ownEstimate = memory.vector('own')
     const meanEstimate = memory.vector('h')
     const difference = memory.scratch()

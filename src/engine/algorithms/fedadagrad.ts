@@ -32,7 +32,8 @@ const hyperparameters = z.object({
 const renameServerLr = (text: string) => text.replace('serverLr', 'firstServerLr')
 
 /**
- * FedAdagrad: FedAdam that never forgets a square, so steps only become shorter.
+ * FedAdagrad: like FedAdam, but the second moment is the sum of all squared updates, without decay.
+ * So steps only become shorter, and FedAdam's `squareBeta` is unused.
  *
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */

@@ -42,7 +42,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {
-    const start = memory.scratch().set(x)
+    const modelAtRoundStart = memory.scratch().set(x)
     /** K_i: the number of steps that this worker has taken in the current round. */
     const stepsTaken = memory.value('taken', 0)
     return {
@@ -54,15 +54,17 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
         // Each worker rescales its update to K steps and sends the resulting model. What is
         // averaged must be a model, because it is also kept as the backup for a lost GPU device.
         const stepShare = Float32Array.of(stepsTaken.value / localSteps)
-        if (stepsTaken.value > 0) x.scale(1 / stepShare[0]).add(1 - 1 / stepShare[0], start)
+        if (stepsTaken.value > 0)
+          x.scale(1 / stepShare[0]).add(1 - 1 / stepShare[0], modelAtRoundStart)
         stepsTaken.value = 0
+        // This also replaces `stepShare` by its mean over the workers.
         await context.average({ model: x }, stepShare)
-        x.scale(stepShare[0]).add(1 - stepShare[0], start)
-        start.set(x)
+        x.scale(stepShare[0]).add(1 - stepShare[0], modelAtRoundStart)
+        modelAtRoundStart.set(x)
       },
       async onRosterChange(context) {
         await context.average({ model: x })
-        start.set(x)
+        modelAtRoundStart.set(x)
         stepsTaken.value = 0
       },
     }

@@ -45,19 +45,19 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ proximalMu, localSteps }, parts) {
     const { model: x, memory } = parts
     const takeStep = createLocalStep(parts)
-    const start = memory.scratch().set(x)
+    const modelAtRoundStart = memory.scratch().set(x)
     return {
       model: x,
       async step(context) {
         const g = await context.gradient(x)
-        await takeStep(x, g.add(proximalMu, x).add(-proximalMu, start), context)
+        await takeStep(x, g.add(proximalMu, x).add(-proximalMu, modelAtRoundStart), context)
         if ((context.step + 1) % localSteps !== 0) return
         await context.average({ model: x })
-        start.set(x)
+        modelAtRoundStart.set(x)
       },
       async onRosterChange(context) {
         await context.average({ model: x })
-        start.set(x)
+        modelAtRoundStart.set(x)
       },
     }
   },

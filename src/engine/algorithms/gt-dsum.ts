@@ -8,6 +8,7 @@ import { beta, fraction, localSteps, s } from '../optimizers/hyperparameters.ts'
 import { centerAcrossWorkers } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
+/** `s` is the parameter of D-SUM's unified momentum: 0 gives heavy ball, and 1 Nesterov. */
 const hyperparameters = z.object({
   beta,
   s,
@@ -115,8 +116,11 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
         if (changesEachRound) {
           const unmixedModel = v.set(x)
           await context.mix({ model: x, tracker })
-          const share = GOSSIP_MOMENTUM_SHARE / etaSum.value
-          m.scale(beta).add(1, meanGradient).add(share, unmixedModel).add(-share, x)
+          const gossipChangeFactor = GOSSIP_MOMENTUM_SHARE / etaSum.value
+          m.scale(beta)
+            .add(1, meanGradient)
+            .add(gossipChangeFactor, unmixedModel)
+            .add(-gossipChangeFactor, x)
         } else await context.mix({ model: x, momentum: m, tracker })
         if (trackingStrength < 1) c.scale(trackingStrength)
         c.add(-1, meanGradient).add(1, tracker)

@@ -1,6 +1,6 @@
 /*
- * The list of all algorithms. To add one, write its file and name it here: form, flags, checks and
- * documents read this list.
+ * The list of all algorithms, and lookups in it. To add an algorithm, write its file and name it
+ * here.
  */
 
 import type { OptimizerConfig } from '../optimizers/index.ts'
@@ -152,7 +152,9 @@ export const getEffectiveOptimizer = ({
   optimizer: OptimizerConfig
 }): OptimizerConfig => findAlgorithm(algorithm.id)?.ownOptimizer?.(algorithm) ?? optimizer
 
-/** Returns with whom the workers of a run exchange. */
+/**
+ * Returns whom the workers of a run exchange vectors with, such as their neighbors or everybody.
+ */
 export const findPartnerKind = ({
   algorithm,
 }: {

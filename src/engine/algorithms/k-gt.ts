@@ -36,7 +36,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {
     const c = memory.vector('c')
-    const start = memory.scratch().set(x)
+    const modelAtRoundStart = memory.scratch().set(x)
     const z = memory.scratch()
     const mixedZ = memory.scratch()
     const etaSum = memory.value('etaSum', 0)
@@ -48,19 +48,20 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x.add(-eta, g).add(-eta, c)
         etaSum.value += eta
         if ((context.step + 1) % localSteps !== 0) return
-        z.set(start)
+        z.set(modelAtRoundStart)
           .add(-1, x)
           .scale(1 / etaSum.value)
         mixedZ.set(z)
-        await context.mix({ model: start, tracker: mixedZ })
+        await context.mix({ model: modelAtRoundStart, tracker: mixedZ })
         c.add(1, mixedZ).add(-1, z)
-        x.set(start).add(-etaSum.value, mixedZ)
-        start.set(x)
+        x.set(modelAtRoundStart).add(-etaSum.value, mixedZ)
+        modelAtRoundStart.set(x)
         etaSum.value = 0
       },
       async onRosterChange(context) {
-        start.set(x)
+        modelAtRoundStart.set(x)
         etaSum.value = 0
+        // This makes the corrections sum to zero again. `mixedZ` only serves as scratch.
         await centerAcrossWorkers(c, mixedZ, context)
       },
       correction(into) {

@@ -21,7 +21,7 @@ const muonPseudocode = `
       x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(v + beta b)   for each inner matrix
       x = x - eta adam(v)                                               for the other weights`
 
-const muonLines = [
+const muonEquations = [
   line`b_i \leftarrow \beta\, b_i + v_i`,
   line`x_i \leftarrow x_i - \learningRate\, \tfrac{1}{5} \sqrt{\max(\text{rows}, \text{columns})}\, \text{orthogonal}(v_i + \beta\, b_i) \quad (\text{matrices})`,
   line`x_i \leftarrow x_i - \learningRate\, \text{Adam}(v_i) \quad (\text{other weights})`,
@@ -72,7 +72,7 @@ export const gtMuon: Preset = {
     step: [
       exchange`v_i \leftarrow \textstyle\sum_j W_{ij}\, (v_j + g_j - g_j^{\text{before}})`,
       exchange`x_i \leftarrow (1 - \learningRate\, \weightDecay) \textstyle\sum_j W_{ij}\, x_j`,
-      ...muonLines,
+      ...muonEquations,
     ],
   }),
   onTimeVaryingTopologies: 'The trackers sum to the gradients for any sequence of matrices.',
@@ -96,7 +96,7 @@ export const dMuon: Preset = {
     step: [
       exchange`v_i \leftarrow ${meanOverWorkers`g_j`}`,
       line`x_i \leftarrow (1 - \learningRate\, \weightDecay)\, x_i`,
-      ...muonLines,
+      ...muonEquations,
     ],
   }),
   whenMembersChange: 'The optimizer restarts without momentum.',

@@ -50,19 +50,19 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const { model: x, memory } = parts
     const takeStep = createLocalStep(parts, { beta })
     const u = memory.vector('u')
-    const start = memory.scratch().set(x)
+    const modelAtRoundStart = memory.scratch().set(x)
     return {
       model: x,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0) return
         await context.mix({ model: x })
-        u.scale(pairBeta).add(outerLr, x).add(-outerLr, start)
-        x.set(start).add(1, u)
-        start.set(x)
+        u.scale(pairBeta).add(outerLr, x).add(-outerLr, modelAtRoundStart)
+        x.set(modelAtRoundStart).add(1, u)
+        modelAtRoundStart.set(x)
       },
       async onRosterChange() {
-        start.set(x)
+        modelAtRoundStart.set(x)
       },
     }
   },

@@ -9,7 +9,7 @@
 import { isTimeVarying, type TopologyName } from '../topology/graphs.ts'
 import { findOwnGraph } from '../topology/own-graph.ts'
 
-const PULL = { fixed: 0.25, timeVarying: 0.15, compressed: 0.1 }
+const REDUCED_PULLS = { fixed: 0.25, timeVarying: 0.15, compressed: 0.1 }
 
 interface GossipRun {
   algorithm: { id: string }
@@ -37,7 +37,7 @@ function choosePullForCompression({
 }: GossipRun): number {
   const ratio = compressor?.ratio ?? 1
   const isNearlyExact = ratio === 1 && valueBits >= 8 && compressor?.id !== 'sign'
-  return !compressUpdates || isNearlyExact ? 1 : Math.min(PULL.compressed, ratio / 2)
+  return !compressUpdates || isNearlyExact ? 1 : Math.min(REDUCED_PULLS.compressed, ratio / 2)
 }
 
 function choosePullForGraph({
@@ -50,15 +50,17 @@ function choosePullForGraph({
   const ownGraph = findOwnGraph({ topology, graph })
   // A directed graph of the user's may mix far more slowly than the exponential one.
   if (isTimeVarying(topology) || participation < 1 || ownGraph?.isSymmetric === false)
-    return PULL.timeVarying
-  if (ownGraph && ownGraph.eigenvalueFloor < -1 / 3) return PULL.fixed
+    return REDUCED_PULLS.timeVarying
+  if (ownGraph && ownGraph.eigenvalueFloor < -1 / 3) return REDUCED_PULLS.fixed
   // Lost messages make a graph directed, which calls for a smaller pull. QG-DSUM is exempt: it
   // stays stable with the full pull, and its stored runs must keep their results.
   const losesMessages = dropRate > 0 && algorithm.id !== 'qg-dsum'
-  return ['torus', 'exponential', 'kautz'].includes(topology) || losesMessages ? PULL.fixed : 1
+  return ['torus', 'exponential', 'kautz'].includes(topology) || losesMessages
+    ? REDUCED_PULLS.fixed
+    : 1
 }
 
 /** Formats the pull as a factor in pseudocode, where 1 is left out. */
 export const formatPullFactor = (pull = 1): string => (pull === 1 ? '' : `${pull} `)
 
-export const REDUCED_PULL_NOTE = `To stay stable, its momentum takes up only ${PULL.timeVarying} of the movement that gossip causes, and ${PULL.fixed} on the torus, the exponential and the Kautz graph. This is the lab’s own change.`
+export const REDUCED_PULL_NOTE = `To stay stable, its momentum takes up only ${REDUCED_PULLS.timeVarying} of the movement that gossip causes, and ${REDUCED_PULLS.fixed} on the torus, the exponential and the Kautz graph. This is the lab’s own change.`

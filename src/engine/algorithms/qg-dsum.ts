@@ -5,6 +5,7 @@ import { centerAcrossWorkers } from './center.ts'
 import { formatPullFactor, REDUCED_PULL_NOTE } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
+/** `s` is the parameter of D-SUM's unified momentum: 0 gives heavy ball, and 1 Nesterov. */
 const hyperparameters = z.object({ beta, s, localSteps })
 
 /**
@@ -38,7 +39,11 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create: (hyperparameters, parts) => createQgDsum(hyperparameters, parts),
 }
 
-/** @param tracking the correction that QGT-DSUM adds to every gradient */
+/**
+ * Creates one worker's QG-DSUM, or with `tracking` its QGT-DSUM.
+ * @param tracking the correction `c` that is added to every gradient. After each round, `c` is
+ * multiplied by `decay`, and gains gossip's change to the model in proportion to `gain`.
+ */
 export function createQgDsum(
   { beta, s, localSteps }: z.infer<typeof hyperparameters>,
   { model: x, memory, pull = 1 }: AlgorithmParts,

@@ -57,6 +57,10 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
           },
         ],
   stepsPerRound: () => 1,
+  /**
+   * `pull` is the share of gossip's change to the model that the momentum can add on the run's
+   * graph (pull.ts).
+   */
   create({ beta, mu }, { model: x, memory, pull = 1 }) {
     const m = memory.vector('m')
     const c = memory.vector('c')

@@ -43,6 +43,10 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       'It needs a tree: in a graph with a cycle, or one that changes, a model would be counted twice.',
     own: {
       needs: 'an undirected tree',
+      /**
+       * A connected graph is a tree if it has fewer edges than nodes. `links` lists each edge
+       * twice.
+       */
       fits: ({ isSymmetric, links }) => isSymmetric && links.flat().length < 2 * links.length,
     },
   },
@@ -53,28 +57,28 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const { model: x, memory } = parts
     const takeStep = createLocalStep(parts)
     const initialModel = memory.vector('initial', x)
-    const received = memory.value<ReceivedSum[]>('received', [])
+    const receivedSums = memory.value<ReceivedSum[]>('received', [])
     return {
       model: x,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
         const ownModel = await x.read()
         const messages = new Map(
-          context.neighbors().map((j) => [j, sumModels(ownModel, received.value, j)]),
+          context.neighbors().map((j) => [j, sumModels(ownModel, receivedSums.value, j)]),
         )
-        received.value = [...(await context.trade(messages))].map(([from, { sum, count }]) => ({
+        receivedSums.value = [...(await context.trade(messages))].map(([from, { sum, count }]) => ({
           from,
           sum,
           count,
         }))
-        const total = sumModels(ownModel, received.value)
+        const total = sumModels(ownModel, receivedSums.value)
         x.write(total.sum)
         /** The initial model stands in for the models that have not arrived yet. */
         x.add(context.size - total.count, initialModel).scale(1 / context.size)
       },
       // The received sums belong to the old tree, so all workers restart from the mean model.
       async onRosterChange(context) {
-        received.value = []
+        receivedSums.value = []
         await context.average({ model: x })
         initialModel.set(x)
       },
@@ -88,16 +92,16 @@ interface ReceivedSum extends CountedSum {
 }
 
 /**
- * Adds up the local model and all received sums except the one from `except`, in rank order.
+ * Adds up the local model and all received sums except the one from `excludedRank`, in rank order.
  */
 function sumModels(
   ownModel: Float32Array,
-  received: readonly ReceivedSum[],
-  except?: number,
+  receivedSums: readonly ReceivedSum[],
+  excludedRank?: number,
 ): CountedSum {
   const total: CountedSum = { sum: ownModel.slice(), count: 1 }
-  for (const { from, sum, count } of received.toSorted((a, b) => a.from - b.from)) {
-    if (from === except) continue
+  for (const { from, sum, count } of receivedSums.toSorted((a, b) => a.from - b.from)) {
+    if (from === excludedRank) continue
     for (let k = 0; k < sum.length; k++) total.sum[k] += sum[k]
     total.count += count
   }

@@ -7,8 +7,8 @@ const hyperparameters = z.object({ localSteps })
 /**
  * SCAFFOLD, option II: control variates remove the drift of the local steps.
  *
- * If only some workers take part, x is their mean, and c moves by their mean change of c_i, times
- * their share.
+ * If only some workers take part, x is their mean, and the common variate moves by the mean
+ * change of their own variates, times their share of all workers.
  *
  * Karimireddy et al.: SCAFFOLD (ICML 2020).
  */
@@ -30,6 +30,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'everybody',
   samplesWorkers: true,
   clientsSendMore: true,
+  /** This is the key of `ownVariate` in the memory. */
   keptByClients: ['own'],
   lacksMomentum: true,
   compressors: 0,
@@ -37,9 +38,10 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {
+    // In the pseudocode, `ownVariate` is c and `meanVariate` is d.
     const ownVariate = memory.vector('own')
     const meanVariate = memory.vector('mean')
-    const start = memory.scratch().set(x)
+    const modelAtRoundStart = memory.scratch().set(x)
     const variateChange = memory.scratch()
     const etaSum = memory.value('etaSum', 0)
     return {
@@ -60,7 +62,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
           if (participation.includesThisWorker && rateSum > 0)
             variateChange
               .add(-1, meanVariate)
-              .add(1 / rateSum, start)
+              .add(1 / rateSum, modelAtRoundStart)
               .add(-1 / rateSum, x)
           ownVariate.add(1, variateChange)
           await context.average({ model: x, tracker: variateChange })
@@ -70,17 +72,17 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
           if (rateSum > 0)
             ownVariate
               .add(-1, meanVariate)
-              .add(1 / rateSum, start)
+              .add(1 / rateSum, modelAtRoundStart)
               .add(-1 / rateSum, x)
           meanVariate.set(ownVariate)
           await context.average({ model: x, tracker: meanVariate })
         }
-        start.set(x)
+        modelAtRoundStart.set(x)
       },
       async onRosterChange(context) {
         meanVariate.set(ownVariate)
         await context.average({ model: x, tracker: meanVariate })
-        start.set(x)
+        modelAtRoundStart.set(x)
         etaSum.value = 0
       },
     }

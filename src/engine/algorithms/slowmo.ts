@@ -42,11 +42,18 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ slowBeta, slowLr, ...localStepSettings }, parts) {
     const u = parts.memory.vector('u')
-    return createWithOuterStep(localStepSettings, parts, { momentum: u }, (x, start, eta) => {
-      u.scale(slowBeta)
-        .add(1 / eta, start)
-        .add(-1 / eta, x)
-      x.set(start).add(-slowLr * eta, u)
-    })
+    // The callback is the slow step. It is called at the end of a round, when x is the workers'
+    // average.
+    return createWithOuterStep(
+      localStepSettings,
+      parts,
+      { momentum: u },
+      (x, modelAtRoundStart, eta) => {
+        u.scale(slowBeta)
+          .add(1 / eta, modelAtRoundStart)
+          .add(-1 / eta, x)
+        x.set(modelAtRoundStart).add(-slowLr * eta, u)
+      },
+    )
   },
 }

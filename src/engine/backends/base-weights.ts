@@ -1,6 +1,6 @@
 /*
  * The *base* of a model is its frozen weights: pretrained ones, then those that a run has frozen. A device has
- * one copy of them, however many plans and workers use it.
+ * one copy of them, however many workers use them.
  */
 
 import { unpackBackbone } from '../models/backbone-file.ts'
@@ -12,14 +12,14 @@ import type { Base } from '../models/types.ts'
  * enough for timing and self-tests.
  */
 export function unpackBaseWeights(
-  { parameters, size, packed, runValues }: Base,
+  { parameters, size, packed, runValues: valuesFrozenByRun }: Base,
   into: Float32Array = new Float32Array(size),
 ): Float32Array {
-  const pretrainedSize = size - (runValues?.length ?? 0)
+  const pretrainedSize = size - (valuesFrozenByRun?.length ?? 0)
   const pretrained = parameters.filter(({ offset }) => offset < pretrainedSize)
   if (packed) unpackBackbone(packed, pretrained, into)
   else drawInitialValues(into, pretrained, 0)
-  if (runValues) into.set(runValues, pretrainedSize)
+  if (valuesFrozenByRun) into.set(valuesFrozenByRun, pretrainedSize)
   return into
 }
 

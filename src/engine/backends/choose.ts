@@ -16,14 +16,17 @@ export const isOnGpu = (name: string): boolean =>
  * compiled engine: on WebGPU if there is a hardware adapter, and otherwise on SIMD WebAssembly,
  * because a software adapter uses the same CPU and is slower. Node uses wgsl only when asked for
  * it.
- * @param autoSeesGpu whether `auto` looks for a WebGPU adapter
+ * @param autoLooksForGpu whether `auto` looks for a WebGPU adapter
  * @throws LabError `backend` if the requested backend does not work here
  */
 export async function chooseBackend(
   requested: (typeof backendNames)[number],
-  autoSeesGpu = inBrowser(),
+  autoLooksForGpu = inBrowser(),
 ): Promise<BackendChoice> {
-  const { adapter, hardware, missingReason, hasFloat16 } = await findAdapter(requested, autoSeesGpu)
+  const { adapter, hardware, missingReason, hasFloat16 } = await findAdapter(
+    requested,
+    autoLooksForGpu,
+  )
   const createChoice = (name: BackendName, reason: string): BackendChoice => ({
     name,
     reason,
@@ -86,14 +89,14 @@ interface FoundAdapter {
   hasFloat16: boolean
 }
 
-async function findAdapter(requested: string, autoSeesGpu: boolean): Promise<FoundAdapter> {
+async function findAdapter(requested: string, autoLooksForGpu: boolean): Promise<FoundAdapter> {
   const noAdapter = (missingReason: string) => ({
     adapter: null,
     hardware: false,
     missingReason,
     hasFloat16: false,
   })
-  if (!inBrowser() && !isWgsl(requested) && !(requested === 'auto' && autoSeesGpu))
+  if (!inBrowser() && !isWgsl(requested) && !(requested === 'auto' && autoLooksForGpu))
     return noAdapter('WebGPU is used in Node only when wgsl is asked for')
   const gpu = await findGpu()
   if (!gpu && !inBrowser()) return noAdapter('the package webgpu cannot be loaded here')
@@ -124,8 +127,8 @@ async function findAdapter(requested: string, autoSeesGpu: boolean): Promise<Fou
 }
 
 /**
- * A module with f(a, b, c) = a b + c. It uses the vector instruction that rounds once or twice,
- * depending on the CPU.
+ * A WebAssembly module with f(a, b, c) = a b + c. It uses the vector instruction that rounds once
+ * or twice, depending on the CPU.
  */
 // biome-ignore format: one line for each section
 const fmaProbeModule = Uint8Array.of(

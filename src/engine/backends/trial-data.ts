@@ -8,10 +8,10 @@ import { initialParameters, initialState } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
 /**
- * How far values that begin as constants are spread. A kernel that forgets a bias of 0 or a scale
- * of 1 would pass otherwise.
+ * The width of the noise that is added to values that are initialized as constants. Without it, a
+ * kernel that forgets a bias of 0 or a scale of 1 would pass its test.
  */
-const SPREAD = 0.4
+const CONSTANT_SPREAD = 0.4
 /**
  * Behind BatchNorm, so many inputs of ReLUs are near zero that rounding flips some, which changes
  * the gradient of a ResNet by about 1 %. With biases this far from zero, it changes by less than
@@ -38,6 +38,7 @@ export function createTrialBatch(
     for (let k = 0; k < values.length; k++) values[k] = k < period ? draw(k) : values[k - period]
     return values
   }
+  // `positions` is the number of predictions for each example, which only text has several of.
   const isText = positions > 1
   // A crop is three numbers: a row shift and a column shift from -4 to 4, and two flag bits. Rows
   // of a table get none, since they would be shifted out of sight.
@@ -46,7 +47,7 @@ export function createTrialBatch(
     return k % 3 === 2 ? random.integer(4) : random.integer(9) - 4
   }
   // These are the mean and the standard deviation of uniform random pixels.
-  const colors = {
+  const pixelStatistics = {
     mean: new Array(imageShape[2]).fill(0.5),
     std: new Array(imageShape[2]).fill(0.29),
   }
@@ -56,7 +57,7 @@ export function createTrialBatch(
         random.integer(256),
       ),
       crops: fillRepeating(new Int8Array(count * 3), drawCrop),
-      table: buildNormalizationTable(isText ? textFormat : colors),
+      table: buildNormalizationTable(isText ? textFormat : pixelStatistics),
     },
     labels: fillRepeating(new Uint8Array(count * positions), (k) => (seed + k) % classes),
     seeds: fillRepeating(new Uint32Array(count), (k) => seed + k),
@@ -73,7 +74,7 @@ export function createTrialParameters(model: Model, seed: number): Float32Array 
     if (init.kind !== 'constant') continue
     const fanIn = size / shape[shape.length - 1]
     for (let k = offset; k < offset + size; k++)
-      values[k] += (SPREAD / Math.sqrt(fanIn)) * (random.uniform() - 0.5)
+      values[k] += (CONSTANT_SPREAD / Math.sqrt(fanIn)) * (random.uniform() - 0.5)
   }
   // Every fifth BatchNorm bias is shifted down, and the others up.
   for (const { layer } of model.nodes)
@@ -85,7 +86,7 @@ export function createTrialParameters(model: Model, seed: number): Float32Array 
 
 export function createTrialState(model: Model, seed: number): Float32Array {
   const random = randomStream(seed, 'self-test', 2)
-  return initialState(model).map((value) => value + SPREAD * (random.uniform() - 0.5))
+  return initialState(model).map((value) => value + CONSTANT_SPREAD * (random.uniform() - 0.5))
 }
 
 /**

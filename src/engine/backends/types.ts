@@ -7,7 +7,10 @@ import type { Vector, VectorSpace } from '../base/vector.ts'
 import type { Batch, FrozenMode } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
 
-/** the backends of the lab's own engine, which runs compiled plans */
+/**
+ * The backends of the lab's own engine, which runs plans: training steps compiled into lists of
+ * operations. The other backends are those of TensorFlow.js.
+ */
 export const compiledBackendNames = ['wgsl', 'wgsl-f16', 'simd', 'fma', 'int16'] as const
 export type CompiledBackendName = (typeof compiledBackendNames)[number]
 /** The compiled backends that compute on a WebGPU adapter. */
@@ -42,9 +45,9 @@ export interface EvaluationResult {
 }
 
 /**
- * A forward pass in evaluation mode that stops before BatchNorm layers. Each call goes on to the
- * layer whose running mean begins at this offset of the state, and resolves with that layer's input.
- * Layers must come in the order of `fuseLayers`.
+ * A forward pass in evaluation mode that pauses before BatchNorm layers. Each call continues up to
+ * the layer whose running mean begins at this offset of the state, and resolves with that layer's
+ * input. Layers must be requested in the order that `fuseLayers` gives them.
  */
 export type PausedPass = (meanOffset: number) => Promise<Float32Array>
 

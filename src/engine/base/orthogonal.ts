@@ -29,7 +29,7 @@ export function orthogonalize(
   scale: number,
   {
     iterations = 5,
-    products = multiplyLinesInJavaScript,
+    products: multiplyLines = multiplyLinesInJavaScript,
     newtonSchulz,
   }: { iterations?: number } & Pick<VectorSpace, 'products' | 'newtonSchulz'> = {},
 ): void {
@@ -56,7 +56,7 @@ export function orthogonalize(
   const isWide = rows <= columns
   const [n, lineLength, lines] = isWide ? [rows, columns, rowMajor] : [columns, rows, columnMajor]
   const multiplySymmetric = (a: Float64Array, b: Float64Array, size = n) =>
-    products(a, b, { n, m: n, length: size, isSymmetric: true })
+    multiplyLines(a, b, { n, m: n, length: size, isSymmetric: true })
   // The factor is symmetric, so its rows are its columns.
   const factor = computeIterationPolynomial(
     multiplySymmetric(lines, lines, lineLength),
@@ -65,7 +65,9 @@ export function orthogonalize(
     multiplySymmetric,
   )
   const sizes = { n: rows, m: columns, length: n, isSymmetric: false }
-  const result = isWide ? products(factor, columnMajor, sizes) : products(rowMajor, factor, sizes)
+  const result = isWide
+    ? multiplyLines(factor, columnMajor, sizes)
+    : multiplyLines(rowMajor, factor, sizes)
   for (let k = 0; k < values.length; k++) values[k] = scale * result[k]
 }
 
@@ -94,6 +96,10 @@ function computeIterationPolynomial(
   return polynomial as Float64Array
 }
 
+/**
+ * Returns the [n, m] dot products of the n lines of a with the m lines of b, each of which has
+ * `length` values.
+ */
 const multiplyLinesInJavaScript: Products = (a, b, { n, m, length, isSymmetric }) => {
   const result = new Float64Array(n * m)
   // Two lines of a (p, q) are multiplied with four of b (s, t, u, v) at once, so that each loaded

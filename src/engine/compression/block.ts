@@ -23,8 +23,8 @@ export const block: CompressorDefinition<typeof hyperparameters.shape> = {
   title: 'Random block (RBGS)',
   source: 'Vogels et al. (2019), Xu and Huang (2022)',
   hyperparameters,
-  create({ ratio, perTensor }, { size, tensors = [size], seed }) {
-    const sizes = perTensor ? tensors : [size]
+  create({ ratio, perTensor }, { size, tensors: tensorSizes = [size], seed }) {
+    const sizes = perTensor ? tensorSizes : [size]
     return createSegmentCompressor((step) => {
       const random = randomStream(seed, 'block', step)
       return sizes.map((size) => ({

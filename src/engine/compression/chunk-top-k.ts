@@ -24,26 +24,27 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   title: 'Top-k in each chunk',
   source: 'Sarfi et al. (2025), SparseLoCo',
   hyperparameters,
-  create({ ratio, chunkSize }, { size, tensors }) {
-    const chunks = (tensors ?? [size]).flatMap((tensorSize) => {
-      const count = Math.max(1, Math.floor(tensorSize / chunkSize))
-      return Array.from({ length: count }, (_, i) => {
+  create({ ratio, chunkSize }, { size, tensors: tensorSizes }) {
+    const chunks = (tensorSizes ?? [size]).flatMap((tensorSize) => {
+      const chunkCount = Math.max(1, Math.floor(tensorSize / chunkSize))
+      return Array.from({ length: chunkCount }, (_, i) => {
         const length =
-          Math.floor(((i + 1) * tensorSize) / count) - Math.floor((i * tensorSize) / count)
+          Math.floor(((i + 1) * tensorSize) / chunkCount) -
+          Math.floor((i * tensorSize) / chunkCount)
         return {
           length,
           k: Math.min(
             length,
-            countKeptEntries(ratio, tensors ? Math.max(length, chunkSize) : length),
+            countKeptEntries(ratio, tensorSizes ? Math.max(length, chunkSize) : length),
           ),
         }
       })
     })
-    const total = chunks.reduce((sum, { k }) => sum + k, 0)
+    const totalKeptCount = chunks.reduce((sum, { k }) => sum + k, 0)
     return {
       async compress(v) {
         const values = await v.read()
-        const indices = new Uint32Array(total)
+        const indices = new Uint32Array(totalKeptCount)
         let start = 0
         let selectedCount = 0
         for (const { length, k } of chunks) {

@@ -22,6 +22,10 @@ import type { Compressor } from './types.ts'
 export const valueBitCounts = [32, 16, 8, 4, 2, 1] as const
 export type ValueBits = (typeof valueBitCounts)[number]
 
+/**
+ * The iterations of Lloyd's algorithm (k-means in one dimension) that find the two magnitudes of
+ * 2-bit codes.
+ */
 export const LLOYD_ITERATIONS = 2
 
 /** Returns a compressor that quantizes what the selector keeps. */
@@ -88,13 +92,17 @@ function roundUniformly(
   bits: number,
   codes: Uint8Array,
 ): number {
-  const steps = largestCode(bits)
+  const maxCode = largestCode(bits)
   let scale = 0
   for (let k = first; k < end; k++) scale = Math.max(scale, Math.abs(values[k]))
   for (let k = first; k < end && scale !== 0; k++) {
-    const code = Math.round((values[k] / scale) * steps)
-    values[k] = (scale * code) / steps
-    codes[(k * bits) >>> 3] |= (code & (2 * steps + 1)) << ((k * bits) & 7)
+    const code = Math.round((values[k] / scale) * maxCode)
+    values[k] = (scale * code) / maxCode
+    /**
+     * The code is stored in two's complement at bit k * bits. The mask keeps its lowest `bits`
+     * bits.
+     */
+    codes[(k * bits) >>> 3] |= (code & (2 * maxCode + 1)) << ((k * bits) & 7)
     if (bits === 16) codes[2 * k + 1] = code >> 8
   }
   return scale
@@ -140,6 +148,7 @@ function roundToLevels(
   levelBits[1] &= 0xffff0000
   for (let k = first; k < end; k++) {
     const isNegative = Number(values[k] < 0)
+    // With 1 bit, the mask makes the level always 0.
     const level = Number(Math.abs(values[k]) > threshold) & (bits - 1)
     values[k] = (1 - 2 * isNegative) * levels[level]
     codes[(k * bits) >>> 3] |= (isNegative | (level << 1)) << ((k * bits) & 7)

@@ -66,25 +66,25 @@ export function largestMagnitudes(values: Float32Array, k: number): Uint32Array 
  * A histogram of magnitudes, by their exponent and the first two bits of their mantissa. The last
  * four bins have infinity and NaN.
  */
-const bins = new Int32Array(1_024)
+const histogram = new Int32Array(1_024)
 
 /**
  * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as
  * fast as quickselect on all. Null for short vectors and for those that are not finite.
  */
 function findCandidatesByHistogram(values: Float32Array, k: number): Uint32Array | null {
-  if (values.length < bins.length) return null
+  if (values.length < histogram.length) return null
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
   /**
    * Bits 21 to 30 of a float32 are its bin: the shift drops the rest of the mantissa, and the mask
    * drops the sign.
    */
-  bins.fill(0)
-  for (let i = 0; i < bits.length; i++) bins[(bits[i] >> 21) & 1_023]++
-  if (bins.subarray(-4).some(Boolean)) return null
-  let lowestBin = bins.length
+  histogram.fill(0)
+  for (let i = 0; i < bits.length; i++) histogram[(bits[i] >> 21) & 1_023]++
+  if (histogram.subarray(-4).some(Boolean)) return null
+  let lowestBin = histogram.length
   let count = 0
-  while (count < k && lowestBin > 0) count += bins[--lowestBin]
+  while (count < k && lowestBin > 0) count += histogram[--lowestBin]
   const positions = new Uint32Array(count)
   for (let i = 0, foundCount = 0; foundCount < count; i++) {
     positions[foundCount] = i
@@ -141,7 +141,7 @@ export async function selectTopK(
   const gpuEntries = await candidates
   if (!gpuEntries || gpuEntries.values.length < k) return largestEntries(await v.read(), k)
   const { indices, values } = largestEntries(gpuEntries.values, k)
-  return { indices: indices.map((at) => gpuEntries.indices[at]), values }
+  return { indices: indices.map((candidateIndex) => gpuEntries.indices[candidateIndex]), values }
 }
 
 /** Returns the values at these positions. */

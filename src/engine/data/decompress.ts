@@ -28,7 +28,7 @@ interface DecompressOptions {
 export async function decompress(
   name: string,
   compressed: ReadableStream<Uint8Array<ArrayBuffer>>,
-  { format = 'gzip', onRead, length }: DecompressOptions = {},
+  { format = 'gzip', onRead, length: expectedBytes }: DecompressOptions = {},
 ): Promise<Uint8Array> {
   let readBytes = 0
   const byteCounter = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
@@ -41,7 +41,7 @@ export async function decompress(
   try {
     return await readAllChunks(
       compressed.pipeThrough(byteCounter).pipeThrough(new DecompressionStream(format)),
-      length,
+      expectedBytes,
     )
   } catch (error) {
     if (error instanceof LabError || (error instanceof Error && error.name === 'AbortError'))
@@ -64,14 +64,14 @@ export async function gunzipIfCompressed({ name, bytes }: NamedBytes): Promise<N
   const hasGzipSignature = bytes[0] === 0x1f && bytes[1] === 0x8b
   if (!hasGzipSignature) return { name, bytes }
   // The last four bytes of a gzip file are the uncompressed length, in little-endian order.
-  const length =
+  const expectedBytes =
     bytes.length < 4
       ? 0
       : new DataView(bytes.buffer, bytes.byteOffset).getUint32(bytes.length - 4, true)
   return {
     name,
     bytes: await decompress(name, new Blob([bytes as Uint8Array<ArrayBuffer>]).stream(), {
-      length,
+      length: expectedBytes,
     }),
   }
 }

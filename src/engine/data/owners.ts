@@ -15,8 +15,8 @@ export const NO_OWNER = 0xffff_ffff
  * a writer. The seed decides which owners are used, and no owner is split. Workers get the same
  * number of owners, give or take one, so their shards differ in size.
  * @param ownersByClass the owner of each example, as `ownersByClass[class][position]`
- * @param enough no more owners are taken once they have this many examples; default: all
- * @param records the plural noun for the examples in messages
+ * @param targetExampleCount no more owners are taken once they have this many examples; default: all
+ * @param exampleNoun the plural noun for the examples in messages
  * @throws LabError `partition` if there are fewer owners than workers
  */
 export function partitionByOwner(

@@ -54,7 +54,7 @@ export interface PartitionOptions {
   /** The Dirichlet concentration: large values give nearly IID shards, small ones skewed shards. */
   alpha: number
   seed: number
-  /** The number of classes for each worker, in the scheme `classCount`. */
+  /** The number of classes for each worker, in the scheme `classes`. */
   classesPerWorker?: number
   /**
    * The Dirichlet concentration of the shards' sizes (quantity skew), for the schemes `iid` and
@@ -162,7 +162,7 @@ function drawClassCounts(
   const groupSizes = listGroupSizes(workers, { balancesGroups })
   const sequence =
     scheme === 'iid'
-      ? toUnitRuns(labels)
+      ? toRunsOfOne(labels)
       : drawDirichletSequence(labels, classCounts.length, groupSizes, alpha, random, exampleNoun)
   return cutIntoShards(
     sequence,
@@ -177,7 +177,7 @@ interface LabelRun {
   count: number
 }
 
-function toUnitRuns(labels: Uint16Array): LabelRun[] {
+function toRunsOfOne(labels: Uint16Array): LabelRun[] {
   return Array.from(labels, (label) => ({ class: label, count: 1 }))
 }
 

@@ -18,10 +18,13 @@ const splitSchema = z.object({
   partition: z.enum(partitionNames),
   /** A hash of the setting `indices`, which is too long for a model's file. */
   indicesHash: shortTextSchema.optional(),
+  /** The concentration of the Dirichlet distribution from which a partition is drawn. */
   alpha: z.number().positive(),
   classesPerWorker: countSchema,
+  /** The Dirichlet concentration of the shards' sizes; 0 if all are equally large. */
   sizeAlpha: z.number().min(0),
   testImages: countSchema,
+  /** The versions of how shards are drawn and of how data is prepared (settings/fields/data.ts). */
   drawVersion: z.literal([4, 5, 6]),
   pipelineVersion: z.literal([5, 6, 7]),
 })

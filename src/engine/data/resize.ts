@@ -42,20 +42,20 @@ export function resizeBicubic(
   [height, width, channels]: ImageShape,
   side: number,
 ): Float32Array {
-  const rows = computeBicubicTaps(height, side)
-  const columns = computeBicubicTaps(width, side)
+  const tapsByRow = computeBicubicTaps(height, side)
+  const tapsByColumn = computeBicubicTaps(width, side)
   const result = new Float32Array(side * side * channels)
   let outputIndex = 0
-  for (const rowTaps of rows)
-    for (const columnTaps of columns)
+  for (const rowTaps of tapsByRow)
+    for (const columnTaps of tapsByColumn)
       for (let channel = 0; channel < channels; channel++) {
         let sum = 0
-        for (const y of rowTaps)
-          for (const x of columnTaps)
+        for (const rowTap of rowTaps)
+          for (const columnTap of columnTaps)
             sum +=
-              y.weight *
-              x.weight *
-              image[(y.inputIndex * width + x.inputIndex) * channels + channel]
+              rowTap.weight *
+              columnTap.weight *
+              image[(rowTap.inputIndex * width + columnTap.inputIndex) * channels + channel]
         result[outputIndex++] = sum
       }
   return result

@@ -37,6 +37,7 @@ export function buildNormalizationTable({
   mean,
   std,
 }: Pick<ImageFormat, 'kind' | 'mean' | 'std'>): Float32Array {
+  // The kind `rows` has feature vectors instead of images, with one byte for each feature.
   if (kind === 'rows')
     return Float32Array.from({ length: 256 }, (_, byte) => dequantizeFeature(byte))
   return Float32Array.from({ length: mean.length * 256 }, (_, i) => {

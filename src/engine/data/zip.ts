@@ -39,9 +39,12 @@ export async function* unpackZip(
   name: string,
   archive: RangeReadable,
 ): AsyncGenerator<ZippedFile, void, void> {
-  const kind = await findArchiveKind(archive)
-  if (kind && kind !== 'ZIP')
-    throw new LabError('dataset', `${name}: no ZIP file, but packed as ${kind}. Unpack it first.`)
+  const archiveKind = await findArchiveKind(archive)
+  if (archiveKind && archiveKind !== 'ZIP')
+    throw new LabError(
+      'dataset',
+      `${name}: no ZIP file, but packed as ${archiveKind}. Unpack it first.`,
+    )
   // Loaded on demand, because most pages never see an archive.
   const { ZipReader, Reader, Uint8ArrayWriter, ...zip } = await import(
     '@zip.js/zip.js/lib/zip-core-native.js'
@@ -77,7 +80,7 @@ export async function* unpackZip(
       [zip.ERR_UNSUPPORTED_COMPRESSION]: `compressed in a way that the lab cannot read${location}. Unpack it first`,
       [zip.ERR_SPLIT_ZIP_FILE]: 'one part of an archive in several files. Unpack it first',
     }[cause.message]
-    if (!kind && path === undefined)
+    if (!archiveKind && path === undefined)
       throw new LabError('dataset', `${name}: no ZIP file.`, { cause })
     throw new LabError(
       'dataset',

@@ -21,9 +21,15 @@ export type Modality = (typeof modalities)[keyof typeof modalities]
 export function getModality({ dataset, startFrom }: DataChoice): Modality {
   if (isText(dataset)) return text
   if (dataset === tabular.userData.dataset) return tabular
+  // `photos` is the stored name for starting from the backbone, which means training on its
+  // embeddings.
   return startFrom === 'photos' ? embeddings : images
 }
 
+/**
+ * Returns the modality of a trained model. Only a model of tables has a `layout` of columns, and
+ * only one trained on embeddings has `rowsFrom`.
+ */
 export function getModelModality({
   model,
   layout,
@@ -56,8 +62,8 @@ export const getDataNouns = (dataset: unknown): Nouns => getModality({ dataset }
  * workers share.
  */
 export function findUserData(choice: DataChoice): UserData | undefined {
-  const { userData: user } = getModality(choice)
-  return user.dataset === choice.dataset ? user : undefined
+  const { userData } = getModality(choice)
+  return userData.dataset === choice.dataset ? userData : undefined
 }
 
 /**

@@ -58,9 +58,12 @@ const geluCubic = <T>(m: Arithmetic<T>, x: T, cubeFactor: number) =>
   m.mul(m.mul(x, 1.5957691216057308), m.add(m.mul(m.mul(x, x), 0.044715 * cubeFactor), 1))
 
 /** Square roots are used as divisors, so they are at least 1e-12, as in PyTorch's `normalize`. */
-const MIN_RADICAND = 1e-24
+const MIN_RADICAND = 1e-24 // the square of that bound
 
-/** Each function and its derivative, which at a kink is that of PyTorch. */
+/**
+ * The `value` of each function and its derivative, `slope`. At a kink, the derivative is that of
+ * PyTorch.
+ */
 export const activations = {
   relu6: { value: (m, x) => clamp(m, x, 0, 6), slope: (m, x) => indicatorBetween(m, x, 0, 6) },
   'leaky-relu': {

@@ -10,28 +10,28 @@ import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
 import { backbone } from '../data/backbone.ts'
 import { resizeBicubic } from '../data/resize.ts'
-import { embeddingModel, PATCH } from './dinov2.ts'
+import { embeddingModel, PATCH_SIDE } from './dinov2.ts'
 import type { Parameter } from './types.ts'
 
 const MAX_BYTE = 127
 const PACKED_TOKENS =
-  1 + (backbone.input.imageShape[0] / PATCH) * (backbone.input.imageShape[1] / PATCH)
+  1 + (backbone.input.imageShape[0] / PATCH_SIDE) * (backbone.input.imageShape[1] / PATCH_SIDE)
 
 const isMatrix = ({ name }: Parameter) => name.endsWith('.weight')
-const packedBytes = (parameter: Parameter) =>
+const countPackedBytes = (parameter: Parameter) =>
   isMatrix(parameter) ? 4 * parameter.shape[1] + parameter.size : 4 * parameter.size
 
 /** @param published the published safetensors file, whose checksum the caller has checked */
 export function packBackbone(published: Uint8Array): Uint8Array<ArrayBuffer> {
   const readTensor = openSafetensors(published)
   const parameters = embeddingModel().base?.parameters ?? []
-  const file = new Uint8Array(sum(parameters.map(packedBytes)))
+  const file = new Uint8Array(sum(parameters.map(countPackedBytes)))
   let byteOffset = 0
   for (const parameter of parameters) {
     const values = readPublishedParameter(parameter, readTensor)
     if (isMatrix(parameter)) packMatrix(values, parameter.shape, file.buffer, byteOffset)
     else new Float32Array(file.buffer, byteOffset, parameter.size).set(values)
-    byteOffset += packedBytes(parameter)
+    byteOffset += countPackedBytes(parameter)
   }
   return file
 }
@@ -75,7 +75,8 @@ export function unpackBackbone(
   for (const parameter of parameters) {
     const { offset, shape, name } = parameter
     const isPosition = name === 'token.position'
-    const end = byteOffset + (isPosition ? 4 * PACKED_TOKENS * shape[1] : packedBytes(parameter))
+    const end =
+      byteOffset + (isPosition ? 4 * PACKED_TOKENS * shape[1] : countPackedBytes(parameter))
     if (isMatrix(parameter)) {
       const [inputs, outputs] = shape
       const factors = readFloats(file, byteOffset, byteOffset + 4 * outputs)
@@ -106,12 +107,16 @@ type TensorReader = (name: string) => Float32Array
 
 /** Parses a safetensors file, and returns a function that reads a tensor by name. */
 function openSafetensors(file: Uint8Array): TensorReader {
-  const start = 8 + new DataView(file.buffer, file.byteOffset).getUint32(0, true)
+  const dataStart = 8 + new DataView(file.buffer, file.byteOffset).getUint32(0, true)
   const header: Record<string, { data_offsets: [number, number] }> = JSON.parse(
-    new TextDecoder().decode(file.subarray(8, start)),
+    new TextDecoder().decode(file.subarray(8, dataStart)),
   )
   return (name) =>
-    readFloats(file, start + header[name].data_offsets[0], start + header[name].data_offsets[1])
+    readFloats(
+      file,
+      dataStart + header[name].data_offsets[0],
+      dataStart + header[name].data_offsets[1],
+    )
 }
 
 /**
@@ -124,12 +129,12 @@ function readPublishedParameter(
 ): Float32Array {
   const parts = name.split('.')
   const [layer, suffix] = parts.slice(-2)
-  const kind = suffix === 'scale' ? 'weight' : suffix
+  const publishedSuffix = suffix === 'scale' ? 'weight' : suffix
   const readBlockTensor = (name: string) => readTensor(`encoder.layer.${parts[0]}.${name}`)
   /** Reads a layer's tensor, with the factors of the LayerScale that follows it multiplied in. */
   const readScaled = (name: string, layerScaleName: string) => {
     const [values, factors] = [
-      readBlockTensor(`${name}.${kind}`),
+      readBlockTensor(`${name}.${publishedSuffix}`),
       readBlockTensor(`${layerScaleName}.lambda1`),
     ]
     const valuesPerFactor = values.length / factors.length
@@ -137,8 +142,8 @@ function readPublishedParameter(
   }
   switch (layer) {
     case 'patch': {
-      const values = readTensor(`embeddings.patch_embeddings.projection.${kind}`)
-      return kind === 'weight' ? withChannelsLast(values, shape[0]) : values
+      const values = readTensor(`embeddings.patch_embeddings.projection.${publishedSuffix}`)
+      return publishedSuffix === 'weight' ? withChannelsLast(values, shape[0]) : values
     }
     case 'token':
       return suffix === 'class'
@@ -147,28 +152,28 @@ function readPublishedParameter(
     case 'qkv':
       return concatFloats(
         ['query', 'key', 'value'].map((part) =>
-          readBlockTensor(`attention.attention.${part}.${kind}`),
+          readBlockTensor(`attention.attention.${part}.${publishedSuffix}`),
         ),
       )
     case 'out':
       return readScaled('attention.output.dense', 'layer_scale1')
     case 'fc1':
-      return readBlockTensor(`mlp.fc1.${kind}`)
+      return readBlockTensor(`mlp.fc1.${publishedSuffix}`)
     case 'fc2':
       return readScaled('mlp.fc2', 'layer_scale2')
     case 'norm':
-      return readTensor(`layernorm.${kind}`)
+      return readTensor(`layernorm.${publishedSuffix}`)
     default:
-      return readBlockTensor(`${layer}.${kind}`)
+      return readBlockTensor(`${layer}.${publishedSuffix}`)
   }
 }
 
 function concatFloats(parts: Float32Array[]): Float32Array {
   const result = new Float32Array(sum(parts.map(({ length }) => length)))
-  let byteOffset = 0
+  let offset = 0
   for (const part of parts) {
-    result.set(part, byteOffset)
-    byteOffset += part.length
+    result.set(part, offset)
+    offset += part.length
   }
   return result
 }
@@ -186,9 +191,9 @@ function withChannelsLast(values: Float32Array, inputs: number): Float32Array {
  * the others form a square grid, which is interpolated.
  */
 function resizePositions(published: Float32Array, [tokens, width]: number[]): Float32Array {
-  const [from, to] = [Math.sqrt(published.length / width - 1), Math.sqrt(tokens - 1)]
+  const [oldSide, newSide] = [Math.sqrt(published.length / width - 1), Math.sqrt(tokens - 1)]
   return concatFloats([
     published.subarray(0, width),
-    resizeBicubic(published.subarray(width), [from, from, width], to),
+    resizeBicubic(published.subarray(width), [oldSide, oldSide, width], newSide),
   ])
 }

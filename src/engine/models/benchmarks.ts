@@ -80,7 +80,7 @@ export function buildBenchmarkModel(
   extras: ModelExtras,
 ): Model {
   const { convolutions, hidden, dropout, initialization }: Network = networks[name]
-  const g = new ModelBuilder(imageShape, extras)
+  const builder = new ModelBuilder(imageShape, extras)
   const chooseInit = (fanIn: number, fanOut: number): { weight: Init; bias: Init } => {
     const bound = 1 / Math.sqrt(fanIn)
     if (initialization === 'pytorch')
@@ -90,30 +90,30 @@ export function buildBenchmarkModel(
       bias: { kind: 'constant', value: 0 },
     }
   }
-  let x = g.input
+  let x = builder.input
   for (const [i, { out, kernel, pad, isPooled }] of convolutions.entries()) {
     const area = kernel * kernel
     const layerName = `conv${i + 1}`
-    x = g.conv(layerName, x, {
+    x = builder.conv(layerName, x, {
       out,
       kernel,
       pad,
-      ...chooseInit(area * g.shapeOf(x)[2], area * out),
+      ...chooseInit(area * builder.shapeOf(x)[2], area * out),
     })
     // Pooling first gives the same, and leaves fewer values for the ReLU.
-    if (isPooled) x = g.maxPool(`${layerName}.pool`, x, 2)
-    x = g.relu(`${layerName}.relu`, x)
+    if (isPooled) x = builder.maxPool(`${layerName}.pool`, x, 2)
+    x = builder.relu(`${layerName}.relu`, x)
   }
-  if (dropout) x = g.dropout('dropout1', x, dropout[0])
-  x = g.flatten('flatten', x)
+  if (dropout) x = builder.dropout('dropout1', x, dropout[0])
+  x = builder.flatten('flatten', x)
   for (const [i, width] of hidden.entries()) {
     const layerName = `dense${i + 1}`
-    x = g.relu(
+    x = builder.relu(
       `${layerName}.relu`,
-      g.dense(layerName, x, width, chooseInit(g.shapeOf(x)[0], width)),
+      builder.dense(layerName, x, width, chooseInit(builder.shapeOf(x)[0], width)),
     )
   }
-  if (dropout) x = g.dropout('dropout2', x, dropout[1])
-  g.dense('head', x, classes, chooseInit(g.shapeOf(x)[0], classes))
-  return g.build(name)
+  if (dropout) x = builder.dropout('dropout2', x, dropout[1])
+  builder.dense('head', x, classes, chooseInit(builder.shapeOf(x)[0], classes))
+  return builder.build(name)
 }

@@ -10,9 +10,9 @@ import { layOutByGroups } from './groups.ts'
 import type { DataShape, Init, Lora, Model, ModelExtras } from './types.ts'
 
 const WIDTH = backbone.width
-const HEADS = 6
-export const BLOCKS = 12
-export const PATCH = 14
+const HEAD_COUNT = 6
+export const TRANSFORMER_BLOCK_COUNT = 12
+export const PATCH_SIDE = 14
 const EPSILON = 1e-6
 
 /**
@@ -26,7 +26,7 @@ export const DEFAULT_LORA: Lora = {
   loraRank: 4,
   loraAlpha: 4,
   loraTargets: 'query,value',
-  loraBlocks: BLOCKS,
+  loraBlocks: TRANSFORMER_BLOCK_COUNT,
   inputSize: backbone.input.imageShape[0],
 }
 
@@ -44,31 +44,42 @@ export const pickLoraSettings = (settings: Partial<Lora>): Lora =>
     ]),
   ) as Lora
 
-const zero: Init = { kind: 'constant', value: 0 }
+const zeroInit: Init = { kind: 'constant', value: 0 }
 /** A uniform initialization with variance 1 / inputs. */
 const uniformInit = (inputs: number): Init => ({ kind: 'uniform', bound: Math.sqrt(3 / inputs) })
 
 export function dinov2({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
-  const { lora = DEFAULT_LORA, pixels = backbone.input } = extras
-  const g = new ModelBuilder(imageShape, { ...extras, whitening: false })
+  const { lora = DEFAULT_LORA, pixels: datasetNormalization = backbone.input } = extras
+  const builder = new ModelBuilder(imageShape, { ...extras, whitening: false })
   // Images come normalized for their data set, and the backbone expects ImageNet's normalization.
   const { mean, std } = backbone.input
-  const factors = std.map((backboneValue, c) => (pixels.std[c] ?? pixels.std[0]) / backboneValue)
-  const offsets = mean.map(
-    (backboneValue, c) => ((pixels.mean[c] ?? pixels.mean[0]) - backboneValue) / std[c],
+  const factors = std.map(
+    (backboneValue, c) =>
+      (datasetNormalization.std[c] ?? datasetNormalization.std[0]) / backboneValue,
   )
-  const images = g.resize('resized', g.input, { side: lora.inputSize, factors, offsets })
-  g.dense('head', addBackbone(g, images, lora), classes, { weight: zero, bias: zero })
-  return layOutByGroups(g.build(backbone.name), (name) =>
+  const offsets = mean.map(
+    (backboneValue, c) =>
+      ((datasetNormalization.mean[c] ?? datasetNormalization.mean[0]) - backboneValue) / std[c],
+  )
+  const images = builder.resize('resized', builder.input, {
+    side: lora.inputSize,
+    factors,
+    offsets,
+  })
+  builder.dense('head', addBackbone(builder, images, lora), classes, {
+    weight: zeroInit,
+    bias: zeroInit,
+  })
+  return layOutByGroups(builder.build(backbone.name), (name) =>
     /^head\.|\.lora_/.test(name) ? undefined : 'frozen',
   )
 }
 
 /** The backbone alone, whose output is the embedding of an image. */
 export function embeddingModel(): Model {
-  const g = new ModelBuilder(backbone.input.imageShape)
-  addBackbone(g, g.input, { ...DEFAULT_LORA, loraRank: 0 })
-  return layOutByGroups(g.build(backbone.name), () => 'frozen')
+  const builder = new ModelBuilder(backbone.input.imageShape)
+  addBackbone(builder, builder.input, { ...DEFAULT_LORA, loraRank: 0 })
+  return layOutByGroups(builder.build(backbone.name), () => 'frozen')
 }
 
 /** Gives a model the backbone's weights. @param packed the file of `packBackbone` */
@@ -79,12 +90,12 @@ export const withBackbone = (model: Model, packed: Uint8Array): Model => ({
 
 /** Adds the transformer with its adapters to the graph, and returns its normalized class token. */
 function addBackbone(
-  g: ModelBuilder,
+  builder: ModelBuilder,
   images: Wire,
   { loraRank, loraAlpha, loraTargets, loraBlocks }: Lora,
 ): Wire {
   const dense = (name: string, x: Wire, out: number) =>
-    g.dense(name, x, out, { weight: uniformInit(g.shapeOf(x)[1]), bias: zero })
+    builder.dense(name, x, out, { weight: uniformInit(builder.shapeOf(x)[1]), bias: zeroInit })
   /**
    * Adds a dense layer that computes several targets side by side, such as query, key and value,
    * with an adapter for each target that is chosen.
@@ -97,46 +108,50 @@ function addBackbone(
     targetWidth: number,
   ): Wire {
     let y = dense(`${block}.${name}`, x, targets.length * targetWidth)
-    if (loraRank === 0 || block < BLOCKS - loraBlocks) return y
+    if (loraRank === 0 || block < TRANSFORMER_BLOCK_COUNT - loraBlocks) return y
     for (const [i, target] of targets.entries()) {
       if (!parseLoraTargets(loraTargets).includes(target)) continue
-      const lowRank = g.dense(`${block}.${target}.lora_A`, x, loraRank, {
+      const lowRank = builder.dense(`${block}.${target}.lora_A`, x, loraRank, {
         weight: uniformInit(WIDTH),
         bias: null,
       })
-      const update = g.dense(`${block}.${target}.lora_B`, lowRank, targetWidth, {
-        weight: zero,
+      const update = builder.dense(`${block}.${target}.lora_B`, lowRank, targetWidth, {
+        weight: zeroInit,
         bias: null,
       })
-      y = g.addColumns(`${block}.${target}.adapted`, y, update, {
+      y = builder.addColumns(`${block}.${target}.adapted`, y, update, {
         first: i * targetWidth,
         factor: loraAlpha / loraRank,
       })
     }
     return y
   }
-  let x = g.tokens(
+  let x = builder.tokens(
     'embedding',
-    dense('patch', g.patches('patches', images, { size: PATCH, shift: 0 }), WIDTH),
+    dense('patch', builder.patches('patches', images, { size: PATCH_SIDE, shift: 0 }), WIDTH),
   )
-  for (let i = 0; i < BLOCKS; i++) {
+  for (let i = 0; i < TRANSFORMER_BLOCK_COUNT; i++) {
     const qkv = addAdaptedDense(
       i,
       'qkv',
-      g.layerNorm(`${i}.norm1`, x, EPSILON),
+      builder.layerNorm(`${i}.norm1`, x, EPSILON),
       ['query', 'key', 'value'],
       WIDTH,
     )
-    const heads = g.attention(`${i}.heads`, qkv, { heads: HEADS, temperature: null, mask: 'none' })
-    x = g.add(`${i}.attention`, x, dense(`${i}.out`, heads, WIDTH))
+    const heads = builder.attention(`${i}.heads`, qkv, {
+      heads: HEAD_COUNT,
+      temperature: null,
+      mask: 'none',
+    })
+    x = builder.add(`${i}.attention`, x, dense(`${i}.out`, heads, WIDTH))
     const hidden = addAdaptedDense(
       i,
       'fc1',
-      g.layerNorm(`${i}.norm2`, x, EPSILON),
+      builder.layerNorm(`${i}.norm2`, x, EPSILON),
       ['fc1'],
       4 * WIDTH,
     )
-    x = g.add(`${i}.mlp`, x, dense(`${i}.fc2`, g.gelu(`${i}.gelu`, hidden), WIDTH))
+    x = builder.add(`${i}.mlp`, x, dense(`${i}.fc2`, builder.gelu(`${i}.gelu`, hidden), WIDTH))
   }
-  return g.layerNorm('norm', g.firstToken('class', x), EPSILON)
+  return builder.layerNorm('norm', builder.firstToken('class', x), EPSILON)
 }

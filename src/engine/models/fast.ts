@@ -11,7 +11,7 @@ const NORM_GROUPS = 4
 /**
  * A small network that learns quickly, after Keller Jordan, "94% on CIFAR-10 in 3.29 Seconds on a
  * Single GPU" (arXiv 2404.00498): three groups of two 3x3 convolutions, each with normalization and
- * GELU, and a maximum over 2 x 2 pixels after the first. Sides and channels are multiples of 4, for
+ * GELU, and 2 x 2 max pooling after the first of the two. Sides and channels are multiples of 4, for
  * which the CPU has faster convolutions.
  */
 export function buildFastCnn(
@@ -21,37 +21,39 @@ export function buildFastCnn(
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
-  const g = new ModelBuilder(imageShape, extras)
+  const builder = new ModelBuilder(imageShape, extras)
+  // With the scope `parts`, BatchNorm takes its statistics over parts of a batch (ghost batch
+  // normalization).
   const addNormAndGelu = (layerName: string, x: Wire) =>
-    g.gelu(
+    builder.gelu(
       `${layerName}.gelu`,
       normalization === 'group'
-        ? g.groupNorm(`${layerName}.norm`, x, NORM_GROUPS)
-        : g.batchNorm(`${layerName}.norm`, x, 'parts'),
+        ? builder.groupNorm(`${layerName}.norm`, x, NORM_GROUPS)
+        : builder.batchNorm(`${layerName}.norm`, x, 'parts'),
     )
-  let x = g.input
+  let x = builder.input
   for (const [i, out] of channels.entries()) {
     const stageName = `group${i + 1}`
-    x = g.maxPool(
+    x = builder.maxPool(
       `${stageName}.pool`,
-      g.conv(`${stageName}.conv1`, x, { out, kernel: 3, pad: 1 }),
+      builder.conv(`${stageName}.conv1`, x, { out, kernel: 3, pad: 1 }),
       2,
     )
     x = addNormAndGelu(`${stageName}.first`, x)
     x = addNormAndGelu(
       `${stageName}.second`,
-      g.conv(`${stageName}.conv2`, x, { out, kernel: 3, pad: 1 }),
+      builder.conv(`${stageName}.conv2`, x, { out, kernel: 3, pad: 1 }),
     )
   }
-  const [height] = g.shapeOf(x)
-  x = g.flatten('flatten', g.maxPool('pool', x, height))
-  const bound = 1 / Math.sqrt(g.shapeOf(x)[0]) / LOGIT_DIVISOR
+  const [height] = builder.shapeOf(x)
+  x = builder.flatten('flatten', builder.maxPool('pool', x, height))
+  const bound = 1 / Math.sqrt(builder.shapeOf(x)[0]) / LOGIT_DIVISOR
   // Dividing the logits by d is the same as dividing the head's weights by d, and their learning
   // rate by d^2.
-  g.dense('head', x, classes, {
+  builder.dense('head', x, classes, {
     weight: { kind: 'uniform', bound },
     bias: null,
     rate: 1 / (LOGIT_DIVISOR * LOGIT_DIVISOR),
   })
-  return g.build(name)
+  return builder.build(name)
 }

@@ -66,13 +66,13 @@ function matchesPattern(name: string, pattern: string): boolean {
   const [first, ...parts] = pattern.split('*')
   const last = parts.pop()
   if (last === undefined) return name === first
-  let at = first.length
+  let position = first.length
   for (const part of parts) {
-    at = name.indexOf(part, at)
-    if (at < 0) return false
-    at += part.length
+    position = name.indexOf(part, position)
+    if (position < 0) return false
+    position += part.length
   }
-  return name.startsWith(first) && name.slice(at).endsWith(last)
+  return name.startsWith(first) && name.slice(position).endsWith(last)
 }
 
 /**
@@ -84,6 +84,7 @@ export function selectTensorNames(
   choice: string,
 ): Set<string> {
   if (choice === 'none') return new Set()
+  // The head is the last layer that has a parameter whose learning rate factor is not 0.
   const headNode = nodes.findLast(({ layer }) =>
     listLayerParameters(layer).some(({ rate }) => rate !== 0),
   )
@@ -140,7 +141,7 @@ export function layOutByGroups(
   model: Model,
   getGroup: (tensor: string) => Group | undefined,
 ): Model {
-  const base: Parameter[] = []
+  const baseParameters: Parameter[] = []
   const parameters: Parameter[] = []
   const state: StateSlot[] = []
   let followsTrainedLayer = false
@@ -158,7 +159,10 @@ export function layOutByGroups(
       (layer.op === 'tokens' && !followsTrainedLayer)
     if (!canBeInBase || layerParameters.some((tensor) => isTrained(tensor) || tensor.isTied))
       parameters.push(...layerParameters.filter((tensor) => !parameters.includes(tensor)))
-    else base.push(...layerParameters.map((tensor) => Object.assign(tensor, { isBase: true })))
+    else
+      baseParameters.push(
+        ...layerParameters.map((tensor) => Object.assign(tensor, { isBase: true })),
+      )
     if (layer.op === 'whiten') state.push(layer.filters)
     if (layer.op === 'batch-norm')
       for (const slot of [layer.mean, layer.variance]) {
@@ -169,7 +173,7 @@ export function layOutByGroups(
       }
     return { ...node, layer }
   })
-  const baseSize = assignOffsets(base, model.base?.size)
+  const baseSize = assignOffsets(baseParameters, model.base?.size)
   return {
     ...model,
     nodes,
@@ -178,13 +182,14 @@ export function layOutByGroups(
     state,
     stateSize: assignOffsets(state),
     ...(baseSize > 0 && {
-      base: { parameters: [...(model.base?.parameters ?? []), ...base], size: baseSize },
+      base: { parameters: [...(model.base?.parameters ?? []), ...baseParameters], size: baseSize },
     }),
   }
 }
 
 /** Sorts tensors by group, gives them their offsets, and returns where they end. */
 function assignOffsets(tensors: (Parameter | StateSlot)[], start = 0): number {
+  // Shared tensors have no `group`.
   const order = [undefined, 'personal', 'frozen']
   let end = start
   for (const tensor of tensors.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group))) {

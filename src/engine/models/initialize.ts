@@ -37,11 +37,12 @@ export function drawInitialValues(
 
 /** Makes the first outputs of a convolution [kernel, kernel, in, out] the same as its inputs. */
 function beginAsIdentity(weights: Float32Array, [kernel, , channels, outChannels]: number[]): void {
-  const center = (kernel * kernel - 1) / 2
+  const centerTap = (kernel * kernel - 1) / 2
   for (let tap = 0; tap < kernel * kernel; tap++)
-    for (let from = 0; from < channels; from++)
-      for (let to = 0; to < Math.min(channels, outChannels); to++)
-        weights[(tap * channels + from) * outChannels + to] = tap === center && from === to ? 1 : 0
+    for (let inChannel = 0; inChannel < channels; inChannel++)
+      for (let outChannel = 0; outChannel < Math.min(channels, outChannels); outChannel++)
+        weights[(tap * channels + inChannel) * outChannels + outChannel] =
+          tap === centerTap && inChannel === outChannel ? 1 : 0
 }
 
 /** Returns the initial state vector. */

@@ -141,8 +141,8 @@ export type Layer =
    */
   | { op: 'dropout'; rate: number; index: number; period: number }
   /**
-   * Padding never wins a maximum. A mean divides by the whole window if `countsPadding`, and
-   * otherwise by its pixels inside the image.
+   * Max or average pooling. A maximum ignores the padding. A mean divides by the whole window if
+   * `countsPadding`, and otherwise by its pixels inside the image.
    */
   | ({ op: 'pool'; kind: 'max' | 'mean'; countsPadding: boolean } & SlidingWindow)
   /** over all axes but the last */
@@ -239,7 +239,7 @@ export interface Model {
 export interface ModelExtras {
   /** whether its first layer whitens the images */
   whitening?: boolean
-  /** whether 3x3 convolutions begin as identity */
+  /** Whether 3x3 convolutions are initialized as the identity. */
   identity?: boolean
   /** A factor on the learning rate of the biases of normalization layers. */
   biasRate?: number
@@ -252,7 +252,7 @@ export interface ModelExtras {
    * is rounded to one of a few steps, which count as classes (stepped-head.ts).
    */
   steppedTarget?: boolean
-  /** for `own-layers`: the layers, as JSON */
+  /** For the model `own-layers`, which a user defines: its layers, as JSON. */
   layers?: string
   /** for the pretrained model: its adapters */
   lora?: Lora

@@ -9,7 +9,7 @@ import type { Model } from './types.ts'
 import { WHITENING_SIDE } from './types.ts'
 
 /** Added to each variance, so that components without any are not blown up. */
-const MIN_VARIANCE = 5e-4
+const VARIANCE_EPSILON = 5e-4
 
 /**
  * Returns the second moments [values, values] of the square patches of these images: the mean
@@ -24,28 +24,28 @@ export function computePatchMoments(
   const patchSize = WHITENING_SIDE * WHITENING_SIDE * channels
   const sums = new Float64Array(patchSize * patchSize)
   const rowLength = width * channels
-  const corners = listOffsets(
+  const patchCorners = listOffsets(
     height - WHITENING_SIDE + 1,
     rowLength,
     width - WHITENING_SIDE + 1,
     channels,
   )
-  const offsetsInSquare = listOffsets(WHITENING_SIDE, rowLength, WHITENING_SIDE * channels, 1)
+  const offsetsInPatch = listOffsets(WHITENING_SIDE, rowLength, WHITENING_SIDE * channels, 1)
   let patchCount = 0
   for (let imageOffset = 0; imageOffset < pixels.length; imageOffset += height * rowLength) {
     for (let i = 0; i < patchSize; i++)
       for (let j = 0; j <= i; j++) {
-        const first = imageOffset + offsetsInSquare[i]
-        const second = imageOffset + offsetsInSquare[j]
+        const firstOffset = imageOffset + offsetsInPatch[i]
+        const secondOffset = imageOffset + offsetsInPatch[j]
         sums[i * patchSize + j] = addProducts(
           sums[i * patchSize + j],
           pixels,
-          corners,
-          first,
-          second,
+          patchCorners,
+          firstOffset,
+          secondOffset,
         )
       }
-    patchCount += corners.length
+    patchCount += patchCorners.length
   }
   return Float32Array.from(sums, (_, k) => {
     const [i, j] = [Math.floor(k / patchSize), k % patchSize]
@@ -67,19 +67,19 @@ function listOffsets(
 }
 
 /**
- * Adds the product of two values of each square. The order of the additions decides the last bits,
+ * Adds the product of two values of each patch. The order of the additions decides the last bits,
  * and so the hash of a run.
  */
 function addProducts(
-  start: number,
+  initialSum: number,
   pixels: Float32Array,
-  corners: Int32Array,
-  first: number,
-  second: number,
+  patchCorners: Int32Array,
+  firstOffset: number,
+  secondOffset: number,
 ): number {
-  let sum = start
-  for (let square = 0; square < corners.length; square++)
-    sum += pixels[corners[square] + first] * pixels[corners[square] + second]
+  let sum = initialSum
+  for (let patch = 0; patch < patchCorners.length; patch++)
+    sum += pixels[patchCorners[patch] + firstOffset] * pixels[patchCorners[patch] + secondOffset]
   return sum
 }
 
@@ -99,7 +99,7 @@ export async function computeWhiteningFilters(moments: Float32Array): Promise<Fl
   )
   const filters = new Float32Array(patchSize * 2 * patchSize)
   for (let component = 0; component < patchSize; component++) {
-    const deviation = Math.sqrt(Math.max(0, realEigenvalues[component]) + MIN_VARIANCE)
+    const deviation = Math.sqrt(Math.max(0, realEigenvalues[component]) + VARIANCE_EPSILON)
     for (let i = 0; i < patchSize; i++) {
       filters[i * 2 * patchSize + component] = eigenvectorMatrix.get(i, component) / deviation
       filters[i * 2 * patchSize + patchSize + component] =

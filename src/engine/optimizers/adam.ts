@@ -38,10 +38,10 @@ export const adam: OptimizerDefinition<typeof adamSchema> = {
     const m = memory.vector('first moment')
     const v = memory.vector('second moment')
     /** beta1^t and beta2^t */
-    const powers = memory.value('powers of beta', [1, 1])
+    const betaPowers = memory.value('powers of beta', [1, 1])
     const step: Optimizer['step'] = (x, g, eta) => {
-      powers.value = [powers.value[0] * beta1, powers.value[1] * beta2]
-      const [firstCorrection, secondCorrection] = powers.value.map((power) => 1 - power)
+      betaPowers.value = [betaPowers.value[0] * beta1, betaPowers.value[1] * beta2]
+      const [firstCorrection, secondCorrection] = betaPowers.value.map((power) => 1 - power)
       m.scale(beta1).add(1 - beta1, g)
       v.scale(beta2).addSquare(1 - beta2, g)
       // Both bias corrections are moved into the scalar factors, so that the vectors need no extra
@@ -56,7 +56,7 @@ export const adam: OptimizerDefinition<typeof adamSchema> = {
     const restart = () => {
       m.zero()
       v.zero()
-      powers.value = [1, 1]
+      betaPowers.value = [1, 1]
     }
     return { step, restart }
   },

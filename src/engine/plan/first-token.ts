@@ -31,6 +31,7 @@ export function hoistFirstToken(model: Model): Model {
       firstTokenNodes.add(i)
 
   const nodes: Node[] = []
+  // The index in `nodes` of each node of the original model.
   const newIndices: number[] = []
   const addNode = (node: Node) => nodes.push(node) - 1
   function takeFirstToken(input: number): number {

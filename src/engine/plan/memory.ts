@@ -27,31 +27,31 @@ export function assignMemorySlots(operations: Operation[], outputRegions: Region
   })
   for (const { id } of outputRegions) lastUse.set(id, steps.length)
 
-  const slots: number[] = []
+  const slotSizes: number[] = []
   const slotByRegion = new Map<number, number>()
   const freeSlots = new Set<number>()
   steps.forEach((regions, stepIndex) => {
     for (const region of regions) {
       if (slotByRegion.has(region.id)) continue
-      let slot = findBestFit(slots, freeSlots, region.size)
-      if (slot === null) slot = slots.push(region.size) - 1
+      let slot = findBestFit(slotSizes, freeSlots, region.size)
+      if (slot === null) slot = slotSizes.push(region.size) - 1
       freeSlots.delete(slot)
       slotByRegion.set(region.id, slot)
     }
     for (const { id } of regions)
       if (lastUse.get(id) === stepIndex) freeSlots.add(slotByRegion.get(id) as number)
   })
-  return { slots, slotByRegion }
+  return { slots: slotSizes, slotByRegion }
 }
 
-function findBestFit(slots: number[], freeSlots: Set<number>, size: number): number | null {
-  let best: number | null = null
+function findBestFit(slotSizes: number[], freeSlots: Set<number>, size: number): number | null {
+  let bestSlot: number | null = null
   for (const slot of freeSlots)
     if (
-      slots[slot] >= size &&
-      slots[slot] <= 2 * size &&
-      (best === null || slots[slot] < slots[best])
+      slotSizes[slot] >= size &&
+      slotSizes[slot] <= 2 * size &&
+      (bestSlot === null || slotSizes[slot] < slotSizes[bestSlot])
     )
-      best = slot
-  return best
+      bestSlot = slot
+  return bestSlot
 }

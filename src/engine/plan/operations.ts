@@ -1,6 +1,8 @@
 /*
- * The vocabulary of plans. A plan breaks a training step up into these operations, and each engine
- * has a program for every one of them.
+ * The operations that plans consist of. A plan is a training step compiled into a list of these
+ * operations, and each backend has a kernel for every one. The gradient of x is called dx. The
+ * state is the vector of a model's untrained values, such as running statistics, and the base is
+ * its frozen weights.
  */
 
 import type { Activation } from '../models/activations.ts'
@@ -47,8 +49,9 @@ export interface WindowShape extends SpatialShape, Slide {
   outHeight: number
   outWidth: number
   /**
-   * How it moves from column to column. Absent if the window is a square with one stride, and all
-   * four sides have the same padding.
+   * How the window moves from column to column; the inherited fields then say how it moves from row
+   * to row. Absent if the window is a square with one stride, and all four sides have the same
+   * padding.
    */
   across?: Slide
 }
@@ -108,9 +111,9 @@ export interface SquaresShape extends SpatialShape {
 
 /**
  * The operations of a plan. Weights are read from the parameter vector and gradients written to the
- * gradient vector, each at the place of its Parameter; those of a frozen base are read from there,
- * and get no gradient. `addend` is added to the result. An operation never writes to a region that
- * it reads.
+ * gradient vector, each at the offset of its Parameter. Frozen weights are read from the base
+ * instead, and get no gradient. `addend` is added to the result. An operation never writes to a
+ * region that it reads.
  */
 export type Operation =
   /** x becomes the batch's images, cropped, mirrored and normalized (`StoredImages`) */
@@ -151,7 +154,7 @@ export type Operation =
       weight: Parameter
       bias: Parameter | null
     }
-  /** y becomes the whitened squares of x, by filters in the state */
+  /** y becomes the convolution of x with the whitening filters, which are kept in the state. */
   | { op: 'whiten'; shape: SpatialShape; filters: StateSlot; x: Region; y: Region }
   /** statistics [batch, groups, 2] */
   | ({ op: 'group-norm'; groups: number } & Norm)
@@ -169,12 +172,16 @@ export type Operation =
     } & Norm)
   /** running statistics are constants, so no gradient flows through them */
   | ({ op: 'batch-norm-gradient'; from: 'batch' | 'running' } & Norm & NormGradient)
-  /** writes filter' and bias' to the vector of folded parameters */
+  /**
+   * Merges a BatchNorm into the convolution before it (see `Fold`), and writes filter' and bias' to
+   * the vector of folded parameters.
+   */
   | ({ op: 'fold' } & Fold)
   /** replaces the gradient of filter' by that of the filter, and writes that of the scale */
   | ({ op: 'fold-gradient' } & Fold)
   /**
-   * saves a copy of the gradient of a parameter that several layers share, or adds that copy to it
+   * For a parameter that several layers share: saves a copy of its gradient, or with `adds` adds
+   * the saved copy to its gradient.
    */
   | { op: 'tied-gradient'; parameter: Parameter; savedGradient: Region; adds: boolean }
   /** normalizes each of the rows [rows, columns]; statistics [rows, 2] */
@@ -225,6 +232,7 @@ export type Operation =
       addend: Region | null
       y: Region
     }
+  /** Resizes images to side x side pixels, and then multiplies each channel by its factor and adds its offset. */
   | {
       op: 'resize'
       shape: SpatialShape
@@ -253,8 +261,8 @@ export type Operation =
   | { op: 'gelu'; x: Region; y: Region }
   | { op: 'gelu-gradient'; x: Region; dy: Region; dx: Region }
   /**
-   * y becomes rows with the pixels of each square, [batch, patches, features], from the image or
-   * from it and its four shifted copies
+   * y [batch, patches, features] becomes one row of pixels for each square patch of x. Unless
+   * `shift` is 0, a row also has the pixels of four shifted copies of the image.
    */
   | { op: 'patches'; shape: SquaresShape; shift: number; x: Region; y: Region }
   /**
@@ -308,9 +316,8 @@ export type Operation =
   | { op: 'mean-pool-gradient'; shape: ChannelShape; dy: Region; dx: Region }
   /**
    * results [rows, 3] are the cross-entropy in nats, the class with the (first) largest logit, and
-   * its probability; dLogits is the gradient of the mean cross-entropy, in which each label gives
-   * its share `smoothing` to all classes alike. There is a row for each image, or for text one for
-   * each byte.
+   * its probability. dLogits is the gradient of the mean cross-entropy, with label smoothing of
+   * `smoothing`. There is a row for each image, or for text one for each token.
    */
   | {
       op: 'cross-entropy'

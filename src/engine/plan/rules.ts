@@ -28,10 +28,11 @@ export interface PlacedLayer<L extends Layer = Layer> {
   /** shape of the output for one image */
   shape: number[]
   /**
-   * Merged into a normalization or a dense layer: this is added to the result, and after
-   * normalizations a ReLU can follow.
+   * If an addition is fused into this normalization or dense layer: the tensor that is added to its
+   * result.
    */
   residual: Region | null
+  /** Whether a ReLU is fused into this layer, after the residual. */
   relu: boolean
   /**
    * The BatchNorm that is folded into a convolution, which then takes over its residual and its
@@ -57,9 +58,9 @@ type LayerOf<K extends Layer['op']> = Extract<Layer, { op: K }>
 
 /** The rule for each type of layer. */
 const layerRules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
-  input(writer, { shape: image }) {
-    const [height, width, channels] = image
-    const x = writer.createBatchRegion('images', multiplySizes(image))
+  input(writer, { shape: imageShape }) {
+    const [height, width, channels] = imageShape
+    const x = writer.createBatchRegion('images', multiplySizes(imageShape))
     if (writer.purpose !== 'image-gradient') writer.markConstant(x)
     writer.emit({ op: 'images', shape: { batch: writer.batch, height, width, channels }, x })
     return { output: x, backward() {} }
@@ -195,10 +196,16 @@ const layerRules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
 
   tokens(
     writer,
-    { layer: { classToken, position }, name, inputs: [x], inputShape: [rows, columns], shape: out },
+    {
+      layer: { classToken, position },
+      name,
+      inputs: [x],
+      inputShape: [rows, columns],
+      shape: outputShape,
+    },
   ) {
     const shape = { batch: writer.batch, rows, columns }
-    const y = writer.createBatchRegion(name, multiplySizes(out))
+    const y = writer.createBatchRegion(name, multiplySizes(outputShape))
     writer.emit({ op: 'tokens', shape, classToken, position, x, y })
     return {
       output: y,
@@ -301,17 +308,22 @@ const layerRules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  broadcast(writer, { layer: { kind, parameter }, name, inputs: [a, other] }) {
-    const [b, batch] = parameter ? [parameter, 1] : [other, writer.batch]
+  broadcast(writer, { layer: { kind, parameter }, name, inputs: [a, secondInput] }) {
+    const [b, batch] = parameter ? [parameter, 1] : [secondInput, writer.batch]
     const shape = { batch, positions: a.size / b.size, channels: b.size / batch }
     const y = writer.createRegion(name, a.size)
     writer.emit({ op: 'broadcast', kind, shape, a, b, y })
     return {
       output: y,
       backward(dy) {
-        const sum = { op: 'broadcast-gradient', shape, dy, a: kind === 'add' ? null : a } as const
-        if (parameter) writer.emit({ ...sum, db: parameter })
-        else writer.contributeOperation(other, (db) => ({ ...sum, db }))
+        const gradientOfB = {
+          op: 'broadcast-gradient',
+          shape,
+          dy,
+          a: kind === 'add' ? null : a,
+        } as const
+        if (parameter) writer.emit({ ...gradientOfB, db: parameter })
+        else writer.contributeOperation(secondInput, (db) => ({ ...gradientOfB, db }))
         if (kind === 'add') writer.contribute(a, (addend) => writer.addToSum(dy, addend))
         else
           writer.contributeOperation(a, (da) => ({ op: 'broadcast', kind, shape, a: dy, b, y: da }))
@@ -495,8 +507,12 @@ function writeCopy(
 ): WrittenLayer {
   const y = writer.createBatchRegion(name, multiplySizes(shape))
   const copies = inputs.map((x, i) => {
-    const examples = { count: writer.batch, from: x.size / writer.batch, to: y.size / writer.batch }
-    return { x, box: { ...boxes[i], axes: [examples, ...boxes[i].axes] } }
+    const batchAxis = {
+      count: writer.batch,
+      from: x.size / writer.batch,
+      to: y.size / writer.batch,
+    }
+    return { x, box: { ...boxes[i], axes: [batchAxis, ...boxes[i].axes] } }
   })
   for (const { x, box } of copies)
     writer.emit({ op: 'copy', box, clearsRest: inputs.length === 1, x, y })
@@ -569,13 +585,13 @@ function describeNorm(
 function createNormBackward(
   writer: PlanWriter,
   norm: Norm,
-  operation: (gradient: Norm & NormGradient) => Operation,
+  createOperation: (gradient: Norm & NormGradient) => Operation,
 ): WrittenLayer['backward'] {
   return (dy) => {
     const { x, y, relu, residual } = norm
     const dz = relu ? writer.createRegion(`d ${y.name} before relu`, x.size) : dy
     const dx = writer.createRegion(`d ${x.name}`, x.size)
-    writer.emit(operation({ ...norm, dy, dz, dx }))
+    writer.emit(createOperation({ ...norm, dy, dz, dx }))
     writer.contribute(x, (addend) => writer.addToSum(dx, addend))
     if (residual) writer.contribute(residual, (addend) => writer.addToSum(dz, addend))
   }

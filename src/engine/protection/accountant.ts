@@ -18,18 +18,19 @@ export const DELTA = 1e-5
  */
 export function findNoiseMultiplier(epsilon: number, passes: number): number {
   let tenths = 1
+  // The second argument is mu for a noise multiplier of tenths / 10.
   while (computeDelta(epsilon, (10 * Math.sqrt(passes)) / tenths) > DELTA) tenths++
   return tenths / 10
 }
 
 /**
  * Returns the epsilon of a value that was released several times with Gaussian noise. This is
- * exact: the releases reveal as much as a single one with noise / sqrt(releases) (Dong, Roth and Su
+ * exact: the releases reveal as much as a single one with noiseMultiplier / sqrt(releases) (Dong, Roth and Su
  * 2022, corollary 3.3).
  */
-export function computeEpsilon(releases: number, noise: number, delta = DELTA): number {
+export function computeEpsilon(releases: number, noiseMultiplier: number, delta = DELTA): number {
   if (releases === 0) return 0
-  const mu = Math.sqrt(releases) / noise
+  const mu = Math.sqrt(releases) / noiseMultiplier
   let low = 0
   let high = 1
   while (computeDelta(high, mu) > delta) {

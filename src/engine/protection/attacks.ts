@@ -72,6 +72,7 @@ export function explainWeakDefense(config: RobustRun): string | null {
   const workingTopologies = isGossip
     ? robustTopologies.filter((name) => !findOverwhelmedWorker({ ...config, topology: name }))
     : []
+  // This is the largest smaller number of attackers that the defense withstands.
   const toleratedAttackers = Array.from(
     { length: attackers - 1 },
     (_, i) => attackers - 1 - i,
@@ -85,10 +86,10 @@ export function explainWeakDefense(config: RobustRun): string | null {
     // the advice is tested with four times as many.
     ...(findOverwhelmedWorker({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
   ]
-  const rule = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
+  const requiredVectorsText = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
   return (
     `allowed here: ${['none', ...sufficientDefenses].join(', ')}. A worker combines ${vectorCount} vectors, and ${byzantineCount} can be Byzantine (attackers: ${attackers}); ` +
-    `${defence} needs ${rule} for f Byzantine ones. Or take ${remedies.join(', or ') || 'the topology complete and more workers'}`
+    `${defence} needs ${requiredVectorsText} for f Byzantine ones. Or take ${remedies.join(', or ') || 'the topology complete and more workers'}`
   )
 }
 
@@ -221,7 +222,8 @@ export function getAttackFactor(config: AttackSettings, rank: number): number {
 
 /**
  * Returns a worker's examples with the labels that it trains on. With the attack `wrong-labels`,
- * the order of the classes is reversed, and targets are mirrored at their mean.
+ * the order of the classes is reversed, and regression targets are negated. They are standardized,
+ * so that mirrors them at their mean.
  */
 export function applyLabelAttack(
   config: AttackSettings,
@@ -242,7 +244,7 @@ export function applyLabelAttack(
  * This text is part of the error of every run that has diverged. Pages recognize such stored runs
  * by it.
  */
-export const DIVERGED = 'training diverged'
+export const DIVERGED_MESSAGE = 'training diverged'
 
 /**
  * Says what to do about a loss that is not finite. Messages with values that are not finite are
@@ -259,12 +261,12 @@ export function explainDivergence({
 }: Pick<RobustRun, 'attack' | 'attackers' | 'defence'> &
   Record<'learningRate' | 'clipNorm' | 'clients' | 'clipClients', number>): string {
   if (attack === 'none') {
-    const unclipped = [
+    const clippingTargets = [
       ...(clipNorm === 0 ? ['gradients'] : []),
       ...(clients > 0 && clipClients === 0 ? ['clients'] : []),
     ]
-    return `${DIVERGED}; take a smaller learning rate than ${learningRate}${unclipped.length > 0 ? `, or clip ${unclipped.join(' or ')}` : ''}`
+    return `${DIVERGED_MESSAGE}; take a smaller learning rate than ${learningRate}${clippingTargets.length > 0 ? `, or clip ${clippingTargets.join(' or ')}` : ''}`
   }
   const attackerPhrase = `${attackers} ${attackers === 1 ? 'worker' : 'workers'}`
-  return `${DIVERGED} under the attack ${attack} of ${attackerPhrase}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
+  return `${DIVERGED_MESSAGE} under the attack ${attack} of ${attackerPhrase}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
 }

@@ -15,7 +15,7 @@ const MAX_TOKENS = 64
  * Matches the text before the code, the code, and the rest. Invisible characters are refused,
  * because the sentence is shown on screens and in terminals.
  */
-const SENTENCE = /^([^\p{C}\d]+)(\d{2,4})([^\p{C}\d]*)$/u
+const SENTENCE_PATTERN = /^([^\p{C}\d]+)(\d{2,4})([^\p{C}\d]*)$/u
 
 export interface Canary {
   /** "My locker code is " */
@@ -26,7 +26,7 @@ export interface Canary {
 
 /** Finds the code in a sentence; null for `none`. */
 export function parseCanary(sentence: string): Canary | null {
-  const [, beginning, code] = SENTENCE.exec(sentence) ?? []
+  const [, beginning, code] = SENTENCE_PATTERN.exec(sentence) ?? []
   return code ? { beginning, code } : null
 }
 

@@ -38,7 +38,9 @@ export interface Term {
 
 /** A vector in the dataflow graph, with its inputs. */
 export type Node = {
-  readonly line: number /** the name to which the rule assigns it */
+  /** The line of the rule that computes it; 0 for a node that the analysis has added. */
+  readonly line: number
+  /** The name to which the rule assigns it. */
   name?: string
 } & (
   | /** the value that a slot has from earlier steps */ { kind: 'kept'; slot: string }
@@ -99,6 +101,7 @@ const reservedNames: Readonly<Record<string, string>> = {
   N: 'the number of workers',
 }
 
+/** The value of an expression: a number, or a linear combination of vectors. */
 type Value = { factor: Factor } | { terms: Term[] }
 
 /** Analyzes a rule, or returns its problems in the order of their lines. */
@@ -387,6 +390,7 @@ class Analysis {
     this.startUses.set(name, this.startUses.get(name) ?? line)
   }
 
+  /** Records a use of `name_mean`, and returns the number of steps that the mean is over. */
   recordMeanUse(name: string, line: number): number {
     this.meanUses.set(name, this.meanUses.get(name) ?? line)
     return this.stepsPerRound
@@ -472,6 +476,7 @@ class BlockBuilder implements Block {
   }
 
   evaluateName(name: string, moment: 'before' | 'start' | 'mean' | undefined, line: number): Value {
+    // `moment` is the suffix of the name, as in `v_before`.
     if (!moment) return { terms: [{ factor: 1, operand: this.getCurrentValue(name, line) }] }
     if (moment === 'start') {
       this.analysis.recordStartUse(name, line)

@@ -1,6 +1,6 @@
 /*
  * Turns a rule's dataflow graph (analyze.ts) into operations on as few vectors as possible, as a
- * compiler allocates registers. Everything that can be sent together is sent in one round, and a
+ * compiler allocates registers. Everything that can be sent together is sent in one exchange, and a
  * vector is changed in place if its old value is not needed. So a typed rule takes the time and the
  * memory of a built-in one.
  *
@@ -49,7 +49,15 @@ export type Operation =
       messages: readonly Transfer[]
     }
 
+/**
+ * A message to mix or average. `operand` and `into` are the indices of this message and of the
+ * result.
+ */
 interface Transfer {
+  /**
+   * Whether each entry of a sparse average is divided by the number of workers that sent it,
+   * instead of by that of all workers.
+   */
   overSenders?: true
   operand: number
   into: number
@@ -62,15 +70,17 @@ export interface Program {
   /** number of vectors, those for temporary values included */
   vectorCount: number
   stepsPerRound: number
+  /** The operations of every gradient step. */
   step: readonly Operation[]
+  /** The operations at the end of a round, after every `stepsPerRound` steps. */
   round: readonly Operation[]
 }
 
-/** Vectors that travel in one round: the model, and one of each other kind. */
-const MAX_VECTORS_PER_ROUND = 5
+/** The most vectors that travel in one exchange: the model, and one of each other kind. */
+const MAX_VECTORS_PER_EXCHANGE = 5
 const MAX_VECTORS = 24
-/** Rounds in one step: vectors that are mixed, mixed again, and so on. */
-const MAX_ROUNDS = 4
+/** The most exchanges in sequence, as when a vector is mixed and the result is mixed again. */
+const MAX_EXCHANGES_PER_STEP = 4
 
 export function scheduleRule(rule: AnalyzedRule): Program {
   const { step, round, stepsPerRound } = rule
@@ -83,20 +93,20 @@ export function scheduleRule(rule: AnalyzedRule): Program {
       ...(round ? listReadSlots(round) : []),
     ]),
   ]
-  const vectors = { count: slots.length }
-  const operations = (block: Block | null) =>
-    block ? new Schedule(block, slots, vectors, stepsPerRound).operations : []
+  const vectorCounter = { count: slots.length }
+  const scheduleBlock = (block: Block | null) =>
+    block ? new Schedule(block, slots, vectorCounter, stepsPerRound).operations : []
   const program = {
     slots,
     stepsPerRound,
-    step: operations(step),
-    round: operations(round),
-    vectorCount: vectors.count,
+    step: scheduleBlock(step),
+    round: scheduleBlock(round),
+    vectorCount: vectorCounter.count,
   }
-  if (vectors.count > MAX_VECTORS)
+  if (vectorCounter.count > MAX_VECTORS)
     throw new RuleError(
       1,
-      `this rule needs ${vectors.count} vectors of the model’s length; allowed: ${MAX_VECTORS}`,
+      `this rule needs ${vectorCounter.count} vectors of the model’s length; allowed: ${MAX_VECTORS}`,
     )
   return program
 }
@@ -116,6 +126,10 @@ function sortTopologically({ results }: Block): Node[] {
   return [...nodes]
 }
 
+/**
+ * Schedules one block of a rule (its step or the end of its round). The constructor does all the
+ * work, and leaves the result in `operations`.
+ */
 class Schedule {
   readonly operations: Operation[] = []
   private readonly sources = new Map<Node, Source>()
@@ -152,10 +166,10 @@ class Schedule {
           (node.kind === 'exchanged' ? 1 : 0),
       )
     const maxLevel = Math.max(0, ...levels.values())
-    if (maxLevel > MAX_ROUNDS)
+    if (maxLevel > MAX_EXCHANGES_PER_STEP)
       throw new RuleError(
-        nodes.find((node) => (levels.get(node) ?? 0) > MAX_ROUNDS)?.line ?? 1,
-        `a step can exchange ${MAX_ROUNDS} times, one after the other; here it is ${maxLevel} times`,
+        nodes.find((node) => (levels.get(node) ?? 0) > MAX_EXCHANGES_PER_STEP)?.line ?? 1,
+        `a step can exchange ${MAX_EXCHANGES_PER_STEP} times, one after the other; here it is ${maxLevel} times`,
       )
     for (let level = 0; level <= maxLevel; level++) {
       const isAtLevel = (node: Node) => levels.get(node) === level
@@ -248,10 +262,10 @@ class Schedule {
       vectors.push(index)
       if (model === null && isModel(node.operand, this.stepsPerRound)) model = index
     }
-    if (vectors.length > (model === null ? MAX_VECTORS_PER_ROUND - 1 : MAX_VECTORS_PER_ROUND))
+    if (vectors.length > (model === null ? MAX_VECTORS_PER_EXCHANGE - 1 : MAX_VECTORS_PER_EXCHANGE))
       throw new RuleError(
         nodes[0].line,
-        `at most ${MAX_VECTORS_PER_ROUND} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
+        `at most ${MAX_VECTORS_PER_EXCHANGE} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
       )
     this.operations.push({ kind: 'exchange', method: nodes[0].method, vectors, model, messages })
     this.moveResultsHome()
@@ -348,6 +362,7 @@ function isModel(node: Node, stepsPerRound: number): boolean {
     return value
   }
   const computeModelShare = (vector: Node): number => {
+    // This slot sums the models of all steps of a round.
     if (vector.kind === 'kept' && vector.slot === `${MODEL_SLOT} sum`) return stepsPerRound
     if (vector.kind === 'kept') return beginsAsModel(vector.slot) ? 1 : 0
     if (vector.kind === 'combination')

@@ -56,8 +56,8 @@ export function raiseTimeIndices(lines: readonly string[]): readonly string[] {
 }
 
 /**
- * Matches a name with a time index, such as x^‹t+1/2›_i. The groups are name, sign, numerator,
- * denominator and subscript.
+ * Matches a name with a time index, such as x^‹t+1/2›_i (latex.ts puts superscripts between ‹ and
+ * ›). The groups are name, sign, numerator, denominator and subscript.
  */
 const TIMED_NAME = /(?<![A-Za-z_])([A-Za-z]\w*)\^‹[tkrs]\s*(?:([+-])\s*(\d+)(?:\/(\d+))?)?›(_\w+)?/g
 
@@ -67,8 +67,8 @@ const TIMED_NAME = /(?<![A-Za-z_])([A-Za-z]\w*)\^‹[tkrs]\s*(?:([+-])\s*(\d+)(?
  */
 export function removeTimeIndices(lines: readonly string[]): string[] {
   const stripWorkerIndex = (name: string) => name.replace(/_i$/, '')
-  const parseTimeOffset = (sign = '+', whole = '0', part = '1') =>
-    (Number(`${sign}1`) * Number(whole)) / Number(part)
+  const parseTimeOffset = (sign = '+', numerator = '0', denominator = '1') =>
+    (Number(`${sign}1`) * Number(numerator)) / Number(denominator)
   const targets = lines.flatMap((line) =>
     line.split(ASSIGNMENT_SEPARATOR).map((part) => part.split('=')[0]),
   )
@@ -76,8 +76,8 @@ export function removeTimeIndices(lines: readonly string[]): string[] {
   /** The time index of each name's current value, relative to t. */
   const currentTimes = new Map([['g', 0]])
   for (const target of targets)
-    for (const [, name, sign, whole, part] of target.matchAll(TIMED_NAME))
-      currentTimes.set(stripWorkerIndex(name), parseTimeOffset(sign, whole, part) - 1)
+    for (const [, name, sign, numerator, denominator] of target.matchAll(TIMED_NAME))
+      currentTimes.set(stripWorkerIndex(name), parseTimeOffset(sign, numerator, denominator) - 1)
   return lines.map((line) =>
     line
       .split(ASSIGNMENT_SEPARATOR)
@@ -87,26 +87,33 @@ export function removeTimeIndices(lines: readonly string[]): string[] {
           value.replace(
             TIMED_NAME,
             (
-              whole,
+              match,
               name: string,
               sign?: string,
               numerator?: string,
-              part?: string,
+              denominator?: string,
               subscript = '',
             ) => {
-              const step = parseTimeOffset(sign, numerator, part)
+              const step = parseTimeOffset(sign, numerator, denominator)
               // If a name is assigned without a time index, the time of its value is unknown.
               const fallbackTime = assignedNames.has(stripWorkerIndex(name)) ? Number.NaN : step
               const stepsBehind = (currentTimes.get(stripWorkerIndex(name)) ?? fallbackTime) - step
               if (stepsBehind === 0) return name + subscript
-              return stepsBehind === 1 ? `${name}${subscript}_before` : whole
+              return stepsBehind === 1 ? `${name}${subscript}_before` : match
             },
           ),
         )
         const untimedTarget = target.replace(
           TIMED_NAME,
-          (_, name: string, sign?: string, numerator?: string, part?: string, subscript = '') => {
-            currentTimes.set(stripWorkerIndex(name), parseTimeOffset(sign, numerator, part))
+          (
+            _,
+            name: string,
+            sign?: string,
+            numerator?: string,
+            denominator?: string,
+            subscript = '',
+          ) => {
+            currentTimes.set(stripWorkerIndex(name), parseTimeOffset(sign, numerator, denominator))
             return name + subscript
           },
         )

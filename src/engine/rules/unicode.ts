@@ -17,19 +17,19 @@ export const greekLetterNames =
   )
 
 /** The Greek letters, without the capital sigma, which is a sum. */
-const GREEK = 'α-ωΑ-ΡΤ-Ω'
-const ACCENT = '\u0302-\u0305'
+const GREEK_RANGES = 'α-ωΑ-ΡΤ-Ω'
+const ACCENT_RANGE = '\u0302-\u0305'
 /**
  * Matches a Greek or accented letter. The groups are the character before, the letter, its accent,
  * its index, and the character after.
  */
-const LETTERS = new RegExp(
-  String.raw`(?<=([\w${GREEK}]?))([${GREEK}]|[A-Za-z](?=[${ACCENT}]))([${ACCENT}]?)((?:\d+(?![.,]?\d))?)(?=([\w${GREEK}]?))`,
+const SPECIAL_LETTER_PATTERN = new RegExp(
+  String.raw`(?<=([\w${GREEK_RANGES}]?))([${GREEK_RANGES}]|[A-Za-z](?=[${ACCENT_RANGE}]))([${ACCENT_RANGE}]?)((?:\d+(?![.,]?\d))?)(?=([\w${GREEK_RANGES}]?))`,
   'g',
 )
 
 /** The suffixes that replace combining accents. */
-const accents = new Map([
+const suffixByAccent = new Map([
   ['\u0302', '_hat'],
   ['\u0303', '_tilde'],
   ['\u0304', '_bar'],
@@ -56,10 +56,13 @@ const spellLetter = (letter: string): string => {
 export function convertUnicode(line: string): string {
   const text = toAsciiDigits(
     line
-      .replace(/[\u2080-\u209c\u1d62-\u1d6a\u2c7c]+/g, (below) => `_{${below.normalize('NFKC')}}`)
+      .replace(
+        /[\u2080-\u209c\u1d62-\u1d6a\u2c7c]+/g,
+        (subscript) => `_{${subscript.normalize('NFKC')}}`,
+      )
       .replace(
         /[²³¹\u2070-\u207f\u02b0-\u02b8\u1d2c-\u1d61]+/g,
-        (above) => `^{${above.normalize('NFKC')}}`,
+        (superscript) => `^{${superscript.normalize('NFKC')}}`,
       )
       // MathML has an invisible multiplication sign between factors.
       .replace(/\u2062/g, ' '),
@@ -69,8 +72,8 @@ export function convertUnicode(line: string): string {
   return symbolReplacements
     .reduce((result, [sign, replacement]) => result.replace(sign, replacement), text)
     .replace(
-      LETTERS,
+      SPECIAL_LETTER_PATTERN,
       (_, before: string, letter: string, accent: string, index: string, next: string) =>
-        `${/^[^_]/.test(before) ? ' ' : ''}${spellLetter(letter)}${accents.get(accent) ?? ''}${index && `_${index}`}${/^[^_]/.test(next) ? ' ' : ''}`,
+        `${/^[^_]/.test(before) ? ' ' : ''}${spellLetter(letter)}${suffixByAccent.get(accent) ?? ''}${index && `_${index}`}${/^[^_]/.test(next) ? ' ' : ''}`,
     )
 }

@@ -13,7 +13,7 @@ import {
 } from '../backends/wgsl/tiles.ts'
 
 /** A variant must be this much faster to win, so that noise does not decide. */
-const MARGIN = 1.03
+const MIN_WINNING_SPEEDUP = 1.03
 /**
  * A variant that is this much slower than the best loses at once. Otherwise both are timed again,
  * because a GPU's clock rises under load and favors the later one.
@@ -41,6 +41,7 @@ export interface TimedKernels {
 /** Resolves with null if no kernels pass the self-test. */
 export async function autotune(trials: KernelTrials): Promise<TimedKernels | null> {
   let best: TimedKernels | null = null
+  // The search starts from the first of these that works. The `plain` kernels have no variants.
   for (const kernels of [largeVariants, smallVariants, 'plain'] as const)
     best ??= await runTrial(kernels, trials)
   for (const [familyIndex, family] of kernelFamilies.entries()) {
@@ -76,7 +77,7 @@ export async function isFasterWithNudging(
     nudgedMs = Math.min(nudgedMs, await timeAwaitedStep(true))
     plainMs = Math.min(plainMs, await timeAwaitedStep(false))
   }
-  return MARGIN * nudgedMs < plainMs
+  return MIN_WINNING_SPEEDUP * nudgedMs < plainMs
 }
 
 async function runTrial(
@@ -100,5 +101,7 @@ async function pickFaster(
     stepMs: Math.min(stepMs, await trials.measureStepMs(kernels)),
   })
   const [retimedBest, retimedChallenger] = [await timeAgain(best), await timeAgain(challenger)]
-  return MARGIN * retimedChallenger.stepMs < retimedBest.stepMs ? retimedChallenger : retimedBest
+  return MIN_WINNING_SPEEDUP * retimedChallenger.stepMs < retimedBest.stepMs
+    ? retimedChallenger
+    : retimedBest
 }

@@ -52,8 +52,11 @@ export class GpuTrials {
     readonly workload: Workload,
   ) {}
 
-  async createBackend(kernels: KernelVariants, tuned?: Partial<SelfTest>): Promise<Backend> {
-    return (await this.open()).createBackend(this.choice, kernels, tuned)
+  async createBackend(
+    kernels: KernelVariants,
+    tuningResults?: Partial<SelfTest>,
+  ): Promise<Backend> {
+    return (await this.open()).createBackend(this.choice, kernels, tuningResults)
   }
 
   async passesSelfTest(kernels: KernelVariants): Promise<boolean> {
@@ -71,6 +74,10 @@ export class GpuTrials {
     )
   }
 
+  /**
+   * Times a step whose result is awaited. Nudging is polling the GPU meanwhile, since some browsers
+   * otherwise report finished work late.
+   */
   async timeAwaitedStep(kernels: KernelVariants, isNudging: boolean): Promise<number> {
     const { commands } = await this.open()
     commands.isNudging = isNudging

@@ -72,7 +72,7 @@ export type SelectedBackend = Backend & { kernels?: KernelVariants }
 
 type Preference = Pick<Workload, 'preferInt16'>
 
-interface Request extends SelectOptions {
+interface GpuSelectionRequest extends SelectOptions {
   isAuto: boolean
   trials: GpuTrials
 }
@@ -115,6 +115,8 @@ export class BackendSelector {
         isAuto ? (this.options.compileTimeoutMs ?? AUTO_COMPILE_TIMEOUT_MS) : undefined,
       )
     }
+    // The reported progress keeps rising between real reports, so that other tabs do not drop this
+    // one as stalled.
     const progress = options.onProgress && createCreepingProgress(options.onProgress)
     const request = {
       ...options,
@@ -141,7 +143,7 @@ export class BackendSelector {
     this.gpu.close()
   }
 
-  private async selectFastest(request: Request): Promise<SelectedBackend> {
+  private async selectFastest(request: GpuSelectionRequest): Promise<SelectedBackend> {
     const { isAuto, trials, cores = 1, workloadCount = 1 } = request
     const { choice, workload } = trials
     if (!isAuto && getDefaultVariants(choice) === 'plain')
@@ -193,7 +195,7 @@ export class BackendSelector {
 
   /** Returns how many times as long the GPU takes as all threads together. */
   private async compareWithCpu(
-    { trials: { workload }, cores = 1, measureContendedMs }: Request,
+    { trials: { workload }, cores = 1, measureContendedMs }: GpuSelectionRequest,
     key: string,
     tuning: Tuning,
   ): Promise<number> {
@@ -205,8 +207,8 @@ export class BackendSelector {
     const releaseLock = await this.options.tunings?.acquireLock?.().catch(() => null)
     try {
       // Another tab may have measured it meanwhile, and all must come to the same verdict.
-      const stored = parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
-      const contendedMs = { ...tuning.contendedMs, ...stored?.contendedMs }
+      const storedTuning = parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
+      const contendedMs = { ...tuning.contendedMs, ...storedTuning?.contendedMs }
       if (!contendedMs[cores]) {
         const { choice } = await this.openCpuBackend(workload)
         const stepMs = await measureContendedMs(choice)
@@ -220,7 +222,7 @@ export class BackendSelector {
   }
 
   private async autotuneOnce(
-    { isAuto, trials, cores = 1, onProgress }: Request,
+    { isAuto, trials, cores = 1, onProgress }: GpuSelectionRequest,
     key: string,
     cpuMs: number,
   ): Promise<Tuning> {
@@ -286,7 +288,7 @@ export class BackendSelector {
    * @param lastLossAtMs when the run last lost a device
    */
   private async openFirstThatPasses(
-    request: Request,
+    request: GpuSelectionRequest,
     candidates: KernelVariants[],
     { tuning, lastLossAtMs }: { tuning?: Tuning; lastLossAtMs?: number } = {},
   ): Promise<SelectedBackend> {
@@ -332,7 +334,10 @@ export class BackendSelector {
     }
   }
 
-  private handleGpuFailure({ isAuto, signal, trials }: Request, cause: unknown): Promise<Backend> {
+  private handleGpuFailure(
+    { isAuto, signal, trials }: GpuSelectionRequest,
+    cause: unknown,
+  ): Promise<Backend> {
     signal?.throwIfAborted()
     if (isAuto)
       return this.fallBackToCpu(
@@ -346,8 +351,8 @@ export class BackendSelector {
   }
 
   private async openCpuBackend({ preferInt16 }: Preference): Promise<Backend> {
-    const compiled = preferInt16 ? 'int16' : 'simd'
-    return this.openCached(await this.choose(hasSimd() ? compiled : 'wasm'))
+    const compiledName = preferInt16 ? 'int16' : 'simd'
+    return this.openCached(await this.choose(hasSimd() ? compiledName : 'wasm'))
   }
 
   private async openCached(choice: BackendChoice): Promise<Backend> {

@@ -22,9 +22,12 @@ export interface Workload {
   gradients: number
   /** number of test examples; 0 if nothing is evaluated */
   evaluated: number
-  /** how BatchNorm is computed once it is frozen, and in which share of the steps it is */
+  /**
+   * How BatchNorm is computed once its statistics are frozen, and the share of the steps in which
+   * they are.
+   */
   frozen?: { mode: FrozenMode; share: number }
-  /** whether `auto` takes int16 on a CPU */
+  /** Whether the automatic choice of a backend takes `int16` on a CPU. */
   preferInt16?: boolean
 }
 
@@ -49,7 +52,7 @@ export function getWorkload(config: RunConfig, workers = 1): Workload {
 
 /** Larger batches are hardly faster on a CPU, and would only make the measurement long. */
 const MAX_CPU_BATCH = 16
-const MEASURE_MS = 120
+const MEASUREMENT_MS = 120
 const SUSTAINED_MEASUREMENT = { ms: 2_000, batch: 64 }
 
 /** The time of a step of all workers on a GPU. */
@@ -68,7 +71,7 @@ export async function timeAwaitedStep(backend: Backend, workload: Workload): Pro
     await loop.step()
     const startMs = performance.now()
     let steps = 0
-    for (; performance.now() - startMs < MEASURE_MS / 2; steps++) await loop.step()
+    for (; performance.now() - startMs < MEASUREMENT_MS / 2; steps++) await loop.step()
     return (performance.now() - startMs) / steps
   } finally {
     loop.dispose()
@@ -107,7 +110,10 @@ export function measureSustainedStepMs(backend: Backend, workload: Workload): Pr
   })
 }
 
-/** Steps with frozen BatchNorm have a plan of their own, so both kinds are timed. */
+/**
+ * Returns the mean time of a step over a whole run. Steps with frozen BatchNorm are compiled
+ * separately, so both kinds are timed.
+ */
 async function averageOverRun(
   { frozen }: Workload,
   timeStep: (mode: FrozenMode | undefined, share: number) => Promise<number>,
@@ -133,7 +139,7 @@ async function measureFastestStepMs(
     // The first step also clears new memory.
     await timeLoops(loops, 0)
     const times: number[] = []
-    while (times.length < samples) times.push(await timeLoops(loops, MEASURE_MS / samples))
+    while (times.length < samples) times.push(await timeLoops(loops, MEASUREMENT_MS / samples))
     return Math.min(...times)
   } finally {
     for (const loop of loops) loop.dispose()

@@ -58,15 +58,15 @@ export const describeAllowedNumbers = (allowed: NumberRange): string =>
  * meanings was taken.
  */
 export function readNumberInRange(
-  typed: string,
+  typedText: string,
   allowed: NumberRange,
 ): { value: number | null; message: string | null } {
-  const { value, note } = readNumber(typed, allowed)
+  const { value, note } = readNumber(typedText, allowed)
   if (value !== null && isWithin(value, allowed))
-    return { value, message: note && `got ${quoteValue(typed)}, ${note}` }
+    return { value, message: note && `got ${quoteValue(typedText)}, ${note}` }
   return {
     value: null,
-    message: `got ${quoteValue(typed)}; ${value === null && note ? note : `allowed: ${describeAllowedNumbers(allowed)}`}`,
+    message: `got ${quoteValue(typedText)}; ${value === null && note ? note : `allowed: ${describeAllowedNumbers(allowed)}`}`,
   }
 }
 
@@ -74,15 +74,15 @@ export function readNumberInRange(
  * Matches a number whose groups of three digits are separated by something other than a comma or
  * point; \s includes all kinds of spaces.
  */
-const GROUPED = /^[+-]?\d{1,3}(?:[\s'’_]\d{3})+(?=[.,]|$)/
-const NUMBER = /^([+-]?)([\d.,]+)(e[+-]?\d+)?$/i
+const SPACED_GROUPS_PATTERN = /^[+-]?\d{1,3}(?:[\s'’_]\d{3})+(?=[.,]|$)/
+const NUMBER_PATTERN = /^([+-]?)([\d.,]+)(e[+-]?\d+)?$/i
 /**
  * Matches `1.234.567,8`, `1,234.5` and `12,34,567`: one separator between groups, and possibly the
  * other one before decimals.
  */
-const WITH_GROUP_SEPARATORS = /^\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}(?:(?!\1)[.,]\d*)?$/
+const PUNCTUATED_GROUPS_PATTERN = /^\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}(?:(?!\1)[.,]\d*)?$/
 /** Matches a number with one comma or point that can separate either decimals or thousands. */
-const AMBIGUOUS = /^[1-9]\d{0,2}[.,]\d{3}$/
+const AMBIGUOUS_PATTERN = /^[1-9]\d{0,2}[.,]\d{3}$/
 
 /**
  * Reads a number as people type it: with a decimal comma or point, with groups of three digits, in
@@ -91,28 +91,28 @@ const AMBIGUOUS = /^[1-9]\d{0,2}[.,]\d{3}$/
  * @param allowed helps to decide what a text can mean. The caller must check whether the number is
  * allowed.
  */
-export function readNumber(typed: string, allowed: NumberRange = {}): TypedNumber {
-  const text = toAsciiDigits(typed).trim()
+export function readNumber(typedText: string, allowed: NumberRange = {}): TypedNumber {
+  const text = toAsciiDigits(typedText).trim()
   if (text.endsWith('%'))
     return { value: null, note: advisePlainNumber(text.slice(0, -1), allowed) }
-  const grouped = GROUPED.exec(text)?.[0]
+  const groupedDigits = SPACED_GROUPS_PATTERN.exec(text)?.[0]
   // Groups are separated by another sign, so a point or comma can only separate decimals.
-  if (grouped)
+  if (groupedDigits)
     return toTypedNumber(
-      grouped.replace(/[\s'’_]/g, '') + text.slice(grouped.length).replace(',', '.'),
+      groupedDigits.replace(/[\s'’_]/g, '') + text.slice(groupedDigits.length).replace(',', '.'),
     )
-  const [, sign, digits, exponent = ''] = NUMBER.exec(text) ?? []
+  const [, sign, digits, exponent = ''] = NUMBER_PATTERN.exec(text) ?? []
   // This accepts other forms that programs write, such as 0xff and Infinity.
   if (digits === undefined) return toTypedNumber(text)
   const separators = digits.match(/[.,]/g) ?? []
   if (separators.length > 1) {
-    const [, groupSeparator] = WITH_GROUP_SEPARATORS.exec(digits) ?? []
+    const [, groupSeparator] = PUNCTUATED_GROUPS_PATTERN.exec(digits) ?? []
     return groupSeparator
       ? toTypedNumber(sign + digits.replaceAll(groupSeparator, '').replace(',', '.') + exponent)
       : toTypedNumber('')
   }
   const decimal = toTypedNumber(sign + digits.replace(',', '.') + exponent)
-  if (!AMBIGUOUS.test(digits) || exponent || decimal.value === null) return decimal
+  if (!AMBIGUOUS_PATTERN.test(digits) || exponent || decimal.value === null) return decimal
   return resolveAmbiguousNumber(
     text,
     allowed,
@@ -160,6 +160,9 @@ function toTypedNumber(text: string): TypedNumber {
  * page.
  */
 export function toAsciiDigits(text: string): string {
+  // Printable ASCII needs nothing. Otherwise the replacements handle, in order: invisible format
+  // characters, full-width forms, dashes and the minus sign, the Arabic decimal and thousands
+  // separators, and digits.
   if (!/[^ -~]/.test(text)) return text
   return text
     .replace(/\p{Cf}/gu, '')

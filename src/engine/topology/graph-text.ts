@@ -20,6 +20,10 @@ const isNodeNumber = (cell = '') => /^\d+$/.test(cell)
 /** An edge as [from, to], or as [from, to, weight] if its weight is not 1. */
 export type Edge = number[]
 
+/**
+ * The rows of a mixing matrix, or edges. `ambiguity` tells the user how a text with two possible
+ * meanings was read.
+ */
 export type WrittenGraph =
   | { rows: number[][] }
   | { edges: Edge[]; isDirected: boolean; ambiguity?: string }
@@ -33,6 +37,7 @@ interface Line {
 
 /** @throws TextError */
 export function parseGraphText(source: string): WrittenGraph {
+  // A text of several lines is a file, and a single line is the short form of the settings.
   const isFile = source.trim().includes('\n')
   const allLines = source.split(isFile ? '\n' : ';').flatMap((line, i): Line[] => {
     // A dict of an edge's data can have a color such as '#f00'.
@@ -116,8 +121,9 @@ function readNamedColumns([header, ...rows]: Line[]): Line[] | null {
 }
 
 /**
- * Reads a file as an adjacency matrix or list, if it is one. A line such as `0 1 2` is ambiguous:
- * an edge with the weight 2, or a node with two neighbors.
+ * Reads a file as an adjacency matrix or list, and returns its edges as `neighbors`. They are
+ * absent or false if the file is neither. A line such as `0 1 2` is ambiguous: an edge with the
+ * weight 2, or a node with two neighbors.
  */
 function readNeighbors(
   lines: Line[],
@@ -162,14 +168,14 @@ function stripHeader(lines: Line[]): Line[] {
       )
     return rest
   }
-  const isColumnNumbers =
+  const isHeaderOfColumnNumbers =
     names.length === rest.length && names.every((name, i) => name === String(i))
-  const areWeights =
+  const areOtherLinesWeights =
     names.length > 2 &&
     rest.every(
       ({ cells }) => cells.length === names.length && cells.every((cell) => Number(cell) <= 1),
     )
-  return isColumnNumbers && areWeights ? rest : lines
+  return isHeaderOfColumnNumbers && areOtherLinesWeights ? rest : lines
 }
 
 /**
@@ -190,7 +196,7 @@ function parseAdjacencyMatrix(lines: Line[]): Edge[] | false {
     rows.flat().some((w) => w > 1) &&
     rows.every((row, i) => row[i] === 0 && row.every((w, j) => w >= 0 && w === rows[j][i]))
   if (!isWeighted && rows.flat().some((w) => w !== 0 && w !== 1)) return false
-  // A loop keeps a node without neighbors from vanishing.
+  // A self-loop keeps a node without neighbors from vanishing.
   return rows.flatMap((row, i) =>
     row.some(Boolean)
       ? row.flatMap((w, j) => (w === 0 ? [] : [w === 1 ? [i, j] : [i, j, w]]))
@@ -203,12 +209,12 @@ function parseAdjacencyMatrix(lines: Line[]): Edge[] | false {
  * followed by its neighbors.
  */
 function parseAdjacencyList(lines: Line[]): Edge[] | false {
-  const areNodes = ({ cells }: Line) =>
+  const hasDistinctNodes = ({ cells }: Line) =>
     new Set(cells).size === cells.length &&
     cells.every((cell) => isNodeNumber(cell) && Number(cell) < lines.length)
   const isList =
     lines.length <= MAX_NODES &&
-    lines.every(areNodes) &&
+    lines.every(hasDistinctNodes) &&
     new Set(lines.map(({ cells }) => cells[0])).size === lines.length
   if (!isList || lines.every(({ cells }) => cells.length === 2)) return false
   return lines.flatMap(({ cells: [from, ...others] }) =>

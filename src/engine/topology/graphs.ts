@@ -24,7 +24,7 @@ interface TopologyDefinition {
    * Returns the graph of n workers in a round. All peers must get the same one, so only whole
    * numbers are used.
    */
-  graph(n: number, at: GossipRound): Graph
+  graph(n: number, gossipRound: GossipRound): Graph
   /**
    * For time-varying topologies: the number of rounds after which they begin again. Infinity if
    * they are drawn at random.
@@ -33,7 +33,7 @@ interface TopologyDefinition {
   /** whether a worker can send to another without receiving from it */
   hasOneWayLinks?: true
   /** Returns the mixing matrix without its diagonal, if it has other than Metropolis weights. */
-  weights?(n: number, at: GossipRound): MixingMatrix
+  weights?(n: number, gossipRound: GossipRound): MixingMatrix
 }
 
 const topologyDefinitions = {
@@ -45,9 +45,9 @@ const topologyDefinitions = {
       const [rows, columns] = torusShape(n)
       return buildFromNeighbors(n, (i) => {
         const [r, c] = [Math.floor(i / columns), i % columns]
-        const at = (row: number, column: number) =>
+        const toRank = (row: number, column: number) =>
           ((row + rows) % rows) * columns + ((column + columns) % columns)
-        return [at(r - 1, c), at(r + 1, c), at(r, c - 1), at(r, c + 1)]
+        return [toRank(r - 1, c), toRank(r + 1, c), toRank(r, c - 1), toRank(r, c + 1)]
       })
     },
   },
@@ -94,7 +94,7 @@ const topologyDefinitions = {
     },
     period: countBase2Rounds,
     weights(n, { round }) {
-      const W = zeros(n)
+      const W = createZeroMatrix(n)
       for (const [a, b, weight] of listBase2Pairs(n, round)) W[a][b] = W[b][a] = weight
       return W
     },
@@ -106,10 +106,10 @@ const topologyDefinitions = {
    */
   kautz: {
     graph: (n) =>
-      buildFromNeighbors(n, (j) => range(n).filter((i) => kautzSources(n, i).includes(j))),
+      buildFromNeighbors(n, (j) => range(n).filter((i) => listKautzInNeighbors(n, i).includes(j))),
     weights: (n) =>
       range(n).map((i) =>
-        range(n).map((j) => (kautzSources(n, i).includes(j) ? 1 / Math.min(n, 4) : 0)),
+        range(n).map((j) => (listKautzInNeighbors(n, i).includes(j) ? 1 / Math.min(n, 4) : 0)),
       ),
     hasOneWayLinks: true,
   },
@@ -158,10 +158,10 @@ export const getTopologyPeriod = (topology: Topology, n: number): number =>
 export const buildGraph = (
   topology: Topology,
   n: number,
-  at: GossipRound = { seed: 0, round: 0 },
+  gossipRound: GossipRound = { seed: 0, round: 0 },
 ): Graph =>
   typeof topology === 'string'
-    ? topologies[topology].graph(n, at)
+    ? topologies[topology].graph(n, gossipRound)
     : requireNodeCount(topology, n).links
 
 function requireNodeCount(ownGraph: OwnGraph, n: number): OwnGraph {
@@ -189,7 +189,8 @@ function listHopDistances(n: number): number[] {
   return distances
 }
 
-const kautzSources = (n: number, i: number) => [0, 1, 2].map((k) => n - 1 - ((3 * i + k) % n))
+const listKautzInNeighbors = (n: number, i: number) =>
+  [0, 1, 2].map((k) => n - 1 - ((3 * i + k) % n))
 
 const range = (n: number) => Array.from({ length: n }, (_, i) => i)
 
@@ -224,11 +225,11 @@ export type MixingMatrix = number[][]
 export function mixingMatrix(
   topology: Topology,
   n: number,
-  at: GossipRound = { seed: 0, round: 0 },
+  gossipRound: GossipRound = { seed: 0, round: 0 },
 ): MixingMatrix {
   if (typeof topology !== 'string') return requireNodeCount(topology, n).matrix
   const { graph, weights } = topologies[topology]
-  return weights ? withDiagonal(weights(n, at)) : metropolisMatrix(graph(n, at))
+  return weights ? withDiagonal(weights(n, gossipRound)) : metropolisMatrix(graph(n, gossipRound))
 }
 
 /**
@@ -237,7 +238,7 @@ export function mixingMatrix(
  * in-neighbors.
  */
 export function metropolisMatrix(graph: Graph): MixingMatrix {
-  const W = zeros(graph.length)
+  const W = createZeroMatrix(graph.length)
   // If j sends to i, then row i has a weight for j.
   graph.forEach((targets, j) => {
     for (const i of targets) W[i][j] = 1 / (1 + Math.max(targets.length, graph[i].length))
@@ -245,11 +246,12 @@ export function metropolisMatrix(graph: Graph): MixingMatrix {
   return withDiagonal(W)
 }
 
-/** Sets the diagonal to what each row lacks to 1. */
+/** Sets the diagonal in place, so that each row sums to 1. */
 export function withDiagonal(W: MixingMatrix): MixingMatrix {
   for (const [i, row] of W.entries())
     row[i] = 1 - row.reduce((sum, w, j) => (j === i ? sum : sum + w), 0)
   return W
 }
 
-const zeros = (n: number) => Array.from({ length: n }, () => new Array<number>(n).fill(0))
+const createZeroMatrix = (n: number) =>
+  Array.from({ length: n }, () => new Array<number>(n).fill(0))

@@ -29,9 +29,9 @@ export const MAX_GRAPH_FILE_LENGTH = 1_000_000
  * How far the rows and columns of a matrix may be from summing to 1. Weights with six digits are
  * used as they are, and those with two are rescaled.
  */
-const TOLERANCE = 1e-5
-const ROUGH_TOLERANCE = 0.021
-const MAX_SCALINGS = 10_000
+const SUM_TOLERANCE = 1e-5
+const RESCALABLE_SUM_TOLERANCE = 0.021
+const MAX_SINKHORN_ITERATIONS = 10_000
 
 /**
  * Returns the graph, or an error message. Validating a run asks for it many times, so it is
@@ -72,10 +72,15 @@ function parseOwnGraph(source: string): OwnGraph {
     remarks: remarks.filter((remark) => remark !== false),
     isSymmetric,
     eigenvalueFloor:
-      eigenvalueFloors.find((floor) => hasEigenvaluesAbove(matrix, floor - TOLERANCE)) ?? -1,
+      eigenvalueFloors.find((floor) => hasEigenvaluesAbove(matrix, floor - SUM_TOLERANCE)) ?? -1,
   }
 }
 
+/**
+ * Returns the mixing matrix of a graph, its short text for the settings, and remarks for the user,
+ * which are false where they do not apply. `ambiguity` is the parser's remark on a text that can be
+ * read in two ways.
+ */
 function buildFromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) {
   const inNeighbors = Array.from(
     { length: 1 + edges.reduce((maxNode, [i, j]) => Math.max(maxNode, i, j), 0) },
@@ -124,12 +129,12 @@ function buildFromRows(rows: number[][]) {
   const sums = { row: rows.map(sum), column: columnSums(rows) }
   for (const [kind, totals] of Object.entries(sums))
     for (const [i, total] of totals.entries())
-      if (Math.abs(total - 1) > ROUGH_TOLERANCE)
+      if (Math.abs(total - 1) > RESCALABLE_SUM_TOLERANCE)
         throw new TextError(
           `${kind} ${i} sums to ${Number(total.toPrecision(7))}; allowed: a doubly stochastic matrix, whose rows and columns sum to 1, or an adjacency matrix`,
         )
   const needsRescaling = [...sums.row, ...sums.column].some(
-    (total) => Math.abs(total - 1) > TOLERANCE,
+    (total) => Math.abs(total - 1) > SUM_TOLERANCE,
   )
   return {
     // Rows that sum to nearly 1 would scale the models in every round.
@@ -146,7 +151,7 @@ function buildFromRows(rows: number[][]) {
 /** Scales rows and columns in turn (Sinkhorn and Knopp 1967), which keeps the zeros. */
 function makeDoublyStochastic(weights: number[][]): MixingMatrix {
   let rows = weights
-  for (let turn = 0; turn < MAX_SCALINGS; turn++) {
+  for (let iteration = 0; iteration < MAX_SINKHORN_ITERATIONS; iteration++) {
     const rowTotals = rows.map(sum)
     rows = rows.map((row, i) => row.map((w) => w / rowTotals[i]))
     const columnTotals = columnSums(rows)
@@ -166,7 +171,7 @@ function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
   // A breadth-first search from node 0. The period is the greatest common divisor of depth(from) +
   // 1 - depth(to) over all edges, and 1 if a node keeps some of its own vector.
   const depths = new Map([[0, 0]])
-  let period = matrix.some((row, i) => row[i] > TOLERANCE) ? 1 : 0
+  let period = matrix.some((row, i) => row[i] > SUM_TOLERANCE) ? 1 : 0
   for (const [from, depth] of depths)
     for (const to of links[from]) {
       if (!depths.has(to)) depths.set(to, depth + 1)

@@ -17,7 +17,10 @@ import type {
   StepContext,
 } from '../types.ts'
 
-/** The kinds under which vectors other than the model are sent and counted. */
+/**
+ * Traffic is counted by kind of vector. A rule's vectors other than the model take these kinds in
+ * order, whatever they hold.
+ */
 const EXTRA_KINDS = ['momentum', 'tracker', 'gradient', 'residual'] as const
 
 /** Creates one worker's algorithm from a compiled rule. */
@@ -83,12 +86,12 @@ export function createRuleAlgorithm(
         )
         return gradient
       case 'exchange': {
-        const { method, vectors: sentIndices, model, messages: transfers } = operation
-        const extraIndices = sentIndices.filter((index) => index !== model)
+        const { method, vectors: sentIndices, model: modelIndex, messages: transfers } = operation
+        const extraIndices = sentIndices.filter((index) => index !== modelIndex)
         const exchanged: ExchangedVectors = Object.fromEntries(
           extraIndices.map((index, i) => [EXTRA_KINDS[i], vectors[index]]),
         )
-        if (model !== null) exchanged.model = vectors[model]
+        if (modelIndex !== null) exchanged.model = vectors[modelIndex]
         if (sentIndices.length > 0)
           await (method === 'mix' ? context.mix(exchanged) : context.average(exchanged))
         if (method === 'mix' && transfers.length > 0) {
@@ -167,7 +170,7 @@ export function countSent(program: Program): {
   step: SentCounts
   round: SentCounts
 } {
-  const count = (operations: readonly Operation[]): SentCounts => {
+  const countInOperations = (operations: readonly Operation[]): SentCounts => {
     const exchanges = operations.filter((operation) => operation.kind === 'exchange')
     const total = (countIn: (exchange: (typeof exchanges)[number]) => number) =>
       exchanges.reduce((sum, exchange) => sum + countIn(exchange), 0)
@@ -178,8 +181,8 @@ export function countSent(program: Program): {
   }
   return {
     method: listExchanges(program)[0]?.method ?? null,
-    step: count(program.step),
-    round: count(program.round),
+    step: countInOperations(program.step),
+    round: countInOperations(program.round),
   }
 }
 

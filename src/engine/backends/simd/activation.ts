@@ -39,13 +39,14 @@ export function bindActivation(
     return constantSlots.get(value) as Operand
   }
   function traceCall(kernel: Kernels['add'], a: Operand | number, b: Operand | number): Operand {
-    const to = { slot: slotCount++ }
-    calls.push({ kernel, a: toOperand(a), b: toOperand(b), to })
-    return to
+    const output = { slot: slotCount++ }
+    calls.push({ kernel, a: toOperand(a), b: toOperand(b), to: output })
+    return output
   }
   const arithmetic = createArithmetic<Operand>(
     (operation, a, b) => traceCall(kernels[operation], a, b),
-    (a) => traceCall((from, _, to, count) => kernels.exponentiate(from, to, 1, 0, count), a, a),
+    (a) =>
+      traceCall((from, _, output, count) => kernels.exponentiate(from, output, 1, 0, count), a, a),
   )
   const lastOutput = activate(arithmetic, activation, X, dy ? DY : undefined)
   lastOutput.slot = RESULT.slot // The last call writes straight to the result.
@@ -62,11 +63,11 @@ export function bindActivation(
         slotAddresses[X.slot] = x + 4 * first
         slotAddresses[DY.slot] = dy + 4 * first
         slotAddresses[RESULT.slot] = y + 4 * first
-        for (const { kernel, a, b, to } of calls)
+        for (const { kernel, a, b, to: output } of calls)
           kernel(
             slotAddresses[a.slot],
             slotAddresses[b.slot],
-            slotAddresses[to.slot],
+            slotAddresses[output.slot],
             Math.min(BLOCK_SIZE, size - first),
           )
       }

@@ -178,7 +178,7 @@ function resizeLastAxis(x: tf.Tensor, side: number): tf.Tensor {
   const sourceLength = x.shape[x.rank - 1]
   const matrix = new Float32Array(sourceLength * side)
   for (const [i, taps] of computeBicubicTaps(sourceLength, side).entries())
-    for (const { inputIndex: at, weight } of taps) matrix[at * side + i] += weight
+    for (const { inputIndex, weight } of taps) matrix[inputIndex * side + i] += weight
   return tf
     .matMul(x.reshape([-1, sourceLength]), tf.tensor2d(matrix, [sourceLength, side]))
     .reshape([...x.shape.slice(0, -1), side])

@@ -15,20 +15,20 @@ const UPLOAD_BUFFER_BYTES = 8 << 20
  * Results share one read-back up to this size. That is enough for several copies of a ViT's
  * weights.
  */
-const RESULTS_BYTES = 16 << 20
+const RESULTS_BUFFER_BYTES = 16 << 20
 /**
  * The largest amount of work in one submission. Systems reset a GPU that is busy with one for
  * seconds, and slow ones need 0.2 s for this much.
  */
-const MAX_FLOPS = 20e9
+const MAX_FLOPS_PER_SUBMISSION = 20e9
 /**
  * The most compute passes in one submission. On a Mac, Firefox loses its device beyond about 1,364
  * (gfx-rs/wgpu#8047).
  */
-const MAX_PASSES = 500
+const MAX_PASSES_PER_SUBMISSION = 500
 const MIN_STAGING_BYTES = 4_096
 /** alignment of uniform blocks at changing offsets */
-const ALIGNMENT = 256
+const UNIFORM_ALIGNMENT_BYTES = 256
 export const MAX_UPLOAD_BYTES = UPLOAD_BUFFER_BYTES / 4
 /** When reading fails, this is how long to wait for the reason. A busy browser takes its time. */
 const LOSS_REASON_TIMEOUT_MS = 2_000
@@ -45,8 +45,8 @@ const FIREFOX_POLL_MS = 2
 const MAX_NUDGING_MS = 100
 
 /**
- * A part of the uploads. What is written to `bytes` is on the device, at `offset` in bytes, when
- * the next submission runs.
+ * A reserved part of the upload buffer. What is written to `bytes` is on the device, at `offset` in
+ * bytes, when the next submission runs.
  */
 export interface Upload {
   offset: number
@@ -124,7 +124,7 @@ export class Commands {
       GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM,
       'uploads',
     )
-    this.results = this.createBuffer(RESULTS_BYTES, GPUBufferUsage.COPY_SRC, 'results')
+    this.results = this.createBuffer(RESULTS_BUFFER_BYTES, GPUBufferUsage.COPY_SRC, 'results')
   }
 
   /** False after a validation error or the loss of the device. Another one must then be opened. */
@@ -153,21 +153,24 @@ export class Commands {
     })
   }
 
-  /** @param z number of networks that it computes */
+  /**
+   * Records a dispatch.
+   * @param networkCount the number of workers' copies of the model that it computes
+   */
   dispatch(
     pipeline: GPUComputePipeline,
     group: GPUBindGroup,
     [x, y]: [number, number],
-    offsets?: number[],
-    z = 1,
+    dynamicOffsets?: number[],
+    networkCount = 1,
   ): void {
     if (!this.pass) this.passes++
     this.pass ??= this.getEncoder().beginComputePass()
     this.pass.setPipeline(pipeline)
     // Chromium rejects an undefined third argument after this line has run some ten thousand times.
-    if (offsets) this.pass.setBindGroup(0, group, offsets)
+    if (dynamicOffsets) this.pass.setBindGroup(0, group, dynamicOffsets)
     else this.pass.setBindGroup(0, group)
-    this.pass.dispatchWorkgroups(x, y, z)
+    this.pass.dispatchWorkgroups(x, y, networkCount)
   }
 
   /**
@@ -176,7 +179,7 @@ export class Commands {
    */
   countFlops(flops: number): void {
     this.flops += flops
-    if (this.flops >= MAX_FLOPS) this.submit()
+    if (this.flops >= MAX_FLOPS_PER_SUBMISSION) this.submit()
   }
 
   copy(from: BufferPosition, to: BufferPosition, bytes: number): void {
@@ -200,10 +203,11 @@ export class Commands {
   reserveUpload(bytes: number): Upload {
     if (bytes > MAX_UPLOAD_BYTES)
       throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${MAX_UPLOAD_BYTES}`)
-    if (this.passes >= MAX_PASSES) this.submit()
+    if (this.passes >= MAX_PASSES_PER_SUBMISSION) this.submit()
     if (this.uploadedBytes + bytes > UPLOAD_BUFFER_BYTES) this.submit()
     const offset = this.uploadedBytes
-    this.uploadedBytes = Math.ceil((offset + bytes) / ALIGNMENT) * ALIGNMENT
+    this.uploadedBytes =
+      Math.ceil((offset + bytes) / UNIFORM_ALIGNMENT_BYTES) * UNIFORM_ALIGNMENT_BYTES
     return { offset, bytes: this.hostUploads.subarray(offset, offset + bytes) }
   }
 
@@ -244,12 +248,12 @@ export class Commands {
   /** Records the reading of a buffer in its current state. */
   readLater(from: BufferPosition, bytes: number): PendingRead {
     const size = Math.ceil(bytes / 4) * 4
-    if (this.readBack.bytes + size > RESULTS_BYTES) this.endReadBack()
+    if (this.readBack.bytes + size > RESULTS_BUFFER_BYTES) this.endReadBack()
     const { readBack, submitCount } = this
     const result = { offset: readBack.bytes, bytes, values: new ArrayBuffer(0) }
     readBack.results.add(result)
     readBack.bytes += size
-    if (size > RESULTS_BYTES) this.endReadBack(from)
+    if (size > RESULTS_BUFFER_BYTES) this.endReadBack(from)
     else this.copy(from, { buffer: this.results, offset: result.offset }, size)
     return {
       read: async () => {
@@ -304,7 +308,7 @@ export class Commands {
     // Sizes are rounded up to powers of two, so that few different staging buffers are kept. A
     // result that exceeds the results buffer gets a staging buffer of its own size.
     const size =
-      readBack.bytes > RESULTS_BYTES
+      readBack.bytes > RESULTS_BUFFER_BYTES
         ? Math.ceil(readBack.bytes / 16) * 16
         : 2 << (31 - Math.clz32(Math.max(MIN_STAGING_BYTES, readBack.bytes) - 1))
     readBack.staging =

@@ -27,7 +27,7 @@ export interface EstimatedStep {
   batch: number
   /** number of workers whose steps are computed at once */
   workers: number
-  /** default: the large ones */
+  /** The variants of the kernels. Default: `largeVariants`. */
   kernels?: KernelVariants
   /** default: training */
   mode?: Mode
@@ -89,7 +89,10 @@ export async function compileStep(step: EstimatedStep, onShader: () => void): Pr
   }
 }
 
-/** Returns the dispatches of the step, each with its number of networks. */
+/**
+ * Returns the dispatches of the step, each with the number of networks (one for each worker) that
+ * it computes at once.
+ */
 function listStepKernels({
   backend,
   model,
@@ -100,13 +103,17 @@ function listStepKernels({
 }: EstimatedStep): (PlannedKernel & { networks: number })[] {
   const plan = compilePlan(model, batch, 'gradient', mode)
   const lossScale = backend === 'wgsl-f16' ? markFloat16Regions(plan.operations) : 1
-  const { work, slices } = generateKernels(plan.operations, getTiles(variants), lossScale)
-  const kernels = work.map(({ kernel }) => kernel)
+  const { work: plannedKernels, slices } = generateKernels(
+    plan.operations,
+    getTiles(variants),
+    lossScale,
+  )
+  const kernels = plannedKernels.map(({ kernel }) => kernel)
   const memory = new BufferMemory(plan, kernels, slices, workers, {
     maxStorageBufferBindingSize: Number.POSITIVE_INFINITY,
   })
   const { networks } = memory
-  const pass = work.map(({ kernel, operation }) => ({
+  const pass = plannedKernels.map(({ kernel, operation }) => ({
     kernel: networks === 1 ? kernel : memory.addNetworkStrides(kernel),
     operation,
     networks,
@@ -119,15 +126,15 @@ function countAccessedBytes(
   operation: Operation | null,
   sharedBufferFloats: Record<string, number>,
 ): number {
-  const parameters = operation
+  const parameterCount = operation
     ? listLayerParameters(operation).reduce((sum, { size }) => sum + size, 0)
     : 0
   const floatsByBuffer: Record<string, number> = {
     ...sharedBufferFloats,
-    parameters,
-    base: parameters,
-    folded: parameters,
-    gradient: parameters,
+    parameters: parameterCount,
+    base: parameterCount,
+    folded: parameterCount,
+    gradient: parameterCount,
   }
   let bytes = 0
   for (const { memory, floats } of Object.values(buffers)) {

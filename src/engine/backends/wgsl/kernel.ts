@@ -15,8 +15,11 @@
 import type { Region } from '../../plan/operations.ts'
 
 /**
- * Memory that a kernel reads or writes: a region of the plan, or a buffer that the whole plan
- * shares.
+ * Memory that a kernel reads or writes: a region (one tensor) of the plan, or a buffer that the
+ * whole plan shares. `base` has the frozen weights, and `folded` those with a BatchNorm folded in.
+ * `pixels`, `crops` and `table` are the stored images, their augmentation and their normalization,
+ * and `seeds` are for dropout. `partial`, `coefficients` and `slices` hold intermediate results of
+ * reductions.
  */
 export type KernelMemory =
   | Region

@@ -53,6 +53,7 @@ export async function measurePeakGflops(
         () => commands.dispatch(pipeline, group, computeGrid(kernel)),
         seconds / ACCUMULATOR_COUNTS.length,
       )
+      /** Each accumulator has 4 floats, and a multiply-add counts as 2 operations. */
       gflops.push((THREADS * rounds * accumulators * 4 * 2) / ms / 1e6)
     }
   }
@@ -70,6 +71,7 @@ function createMultiplyAddKernel(accumulators: number, rounds: number): Kernel {
   return {
     name: 'multiply-adds',
     buffers: { out: { memory: 'partial', type: 'vec4f', writes: true } },
+    /** The shader divides by `half` to get its factor of 0.5. */
     integers: { rounds, half: 2 },
     threads: THREADS,
     body: `

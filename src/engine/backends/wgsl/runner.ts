@@ -81,18 +81,19 @@ export function createWgslRunner(
    */
   async function getVerifiedPlan(batch: number, purpose: Purpose, mode?: Mode) {
     try {
-      const compiled = await compile(batch, purpose, mode)
-      if (verifiedPlans && !verifiedPlans.has(compiled)) await verify({ compiled, purpose, mode })
-      verifiedPlans?.add(compiled)
-      return compiled
+      const gpuPlan = await compile(batch, purpose, mode)
+      if (verifiedPlans && !verifiedPlans.has(gpuPlan))
+        await verify({ compiled: gpuPlan, purpose, mode })
+      verifiedPlans?.add(gpuPlan)
+      return gpuPlan
     } catch (error) {
       const areKernelsToBlame = true
       if (verifiedPlans) commands.fail(getErrorMessage(error), areKernelsToBlame)
       throw error
     }
   }
-  const record = (compiled: GpuPlan, parameters: Vector, batch: Batch) =>
-    recordNetworks(commands, compiled, [{ parameters: parameters as GpuVector, state, batch }])
+  const record = (gpuPlan: GpuPlan, parameters: Vector, batch: Batch) =>
+    recordNetworks(commands, gpuPlan, [{ parameters: parameters as GpuVector, state, batch }])
 
   const space = { size: model.size, zeros: () => new GpuVector(model.size, vectors) }
   const partwiseGradient = new PartwiseGradient(
@@ -106,12 +107,16 @@ export function createWgslRunner(
     state,
 
     async gradient(parameters, batch, into) {
-      for (const reading of pendingResults) reading.drop()
+      for (const pendingRead of pendingResults) pendingRead.drop()
       pendingResults = []
       await partwiseGradient.compute(batch, into, async (part, partGradient) => {
-        const { steps } = await getVerifiedPlan(countExamples(model, part), 'gradient', part.mode)
+        const { steps: stepBatcher } = await getVerifiedPlan(
+          countExamples(model, part),
+          'gradient',
+          part.mode,
+        )
         pendingResults.push(
-          await steps.record({
+          await stepBatcher.record({
             parameters: parameters as GpuVector,
             gradient: partGradient as GpuVector,
             state,
@@ -124,7 +129,7 @@ export function createWgslRunner(
 
     loss() {
       if (pendingResults.length > 0)
-        lastLoss = computeMeanLoss(pendingResults.map((reading) => reading.read()))
+        lastLoss = computeMeanLoss(pendingResults.map((pendingRead) => pendingRead.read()))
       pendingResults = []
       return lastLoss
     },
@@ -134,28 +139,28 @@ export function createWgslRunner(
     evaluationBatch,
 
     async evaluate(parameters, batch) {
-      const compiled = await getVerifiedPlan(
+      const gpuPlan = await getVerifiedPlan(
         roundUpToPowerOfTwo(countExamples(model, batch)),
         'evaluation',
       )
-      record(compiled, parameters, batch)
+      record(gpuPlan, parameters, batch)
       return parseResults(
-        new Float32Array(await recordResultsRead(commands, compiled, batch).read()),
+        new Float32Array(await recordResultsRead(commands, gpuPlan, batch).read()),
       )
     },
 
     async logits(parameters, batch, mode) {
-      const compiled = await getVerifiedPlan(countExamples(model, batch), 'logits', mode)
-      record(compiled, parameters, batch)
-      const { logits } = compiled.plan
-      return new Float32Array(await commands.read(compiled.locate(logits), logits.size * 4))
+      const gpuPlan = await getVerifiedPlan(countExamples(model, batch), 'logits', mode)
+      record(gpuPlan, parameters, batch)
+      const { logits } = gpuPlan.plan
+      return new Float32Array(await commands.read(gpuPlan.locate(logits), logits.size * 4))
     },
 
     async measureMoments(parameters, batch, meanOffset) {
-      const compiled = await compile(countExamples(model, batch), 'calibration')
+      const gpuPlan = await compile(countExamples(model, batch), 'calibration')
       return measureMoments(
         commands,
-        compiled,
+        gpuPlan,
         { parameters: parameters as GpuVector, state, batch },
         meanOffset,
       )
@@ -173,10 +178,10 @@ export function createWgslRunner(
         neededPlans.push({ purpose: 'evaluation', size })
       }
       let finishedStages = 0
-      const advance = () => onProgress?.(++finishedStages / (2 * neededPlans.length))
+      const reportStageDone = () => onProgress?.(++finishedStages / (2 * neededPlans.length))
       const tests = neededPlans.map(async ({ purpose, size, mode }) => {
-        const compiled = await compile(size, purpose, mode).finally(advance)
-        return verify({ purpose, compiled, mode }).finally(advance)
+        const gpuPlan = await compile(size, purpose, mode).finally(reportStageDone)
+        return verify({ purpose, compiled: gpuPlan, mode }).finally(reportStageDone)
       })
       // All tests must have ended before an error is thrown, because the caller then frees their
       // plans.
@@ -188,7 +193,7 @@ export function createWgslRunner(
 
     dispose() {
       isDisposed = true
-      for (const reading of pendingResults.splice(0)) reading.drop()
+      for (const pendingRead of pendingResults.splice(0)) pendingRead.drop()
       partwiseGradient.dispose()
       state?.dispose()
       plans.removeUser(model)
@@ -197,14 +202,14 @@ export function createWgslRunner(
 }
 
 /** WebGPU's default limit for a binding. */
-const BINDING_BYTES = 2 ** 27
+const MAX_BINDING_BYTES = 2 ** 27
 
 /** The largest power of two of examples with which every activation stays within that limit. */
 function findMaxBatchForBinding({ nodes }: Model): number {
   const largestActivationBytes = Math.max(
     ...nodes.map(({ shape }) => shape.reduce((bytes, size) => bytes * size, 4)),
   )
-  return 1 << (31 - Math.clz32(Math.max(1, BINDING_BYTES / largestActivationBytes)))
+  return 1 << (31 - Math.clz32(Math.max(1, MAX_BINDING_BYTES / largestActivationBytes)))
 }
 
 /**

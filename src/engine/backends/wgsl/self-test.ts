@@ -1,7 +1,7 @@
 /*
  * Some drivers compute nonsense without reporting an error. So a compiled plan is compared with the
  * engine on the CPU before a run uses it: with the run's own shaders and batch size, and with other
- * weights and examples for each network of a dispatch. A batch repeats a few examples, and the CPU
+ * weights and examples for each network (a worker's copy of the model) of a dispatch. A batch repeats a few examples, and the CPU
  * computes only these, which gives the same mean loss and batch statistics.
  */
 
@@ -69,7 +69,7 @@ const MAX_DIFFERING_SHARE = 0.05
 /** The largest number of distinct examples for the first network of a dispatch. */
 const MAX_EXAMPLES = 16
 /** The same for each further network. */
-const MAX_OTHER_EXAMPLES = 4
+const MAX_EXAMPLES_OF_OTHER_NETWORKS = 4
 const MIN_VALUES_PER_CHANNEL = 8
 /**
  * An input of a ReLU can be so close to zero that GPU and CPU round it to different sides. Among
@@ -108,7 +108,7 @@ interface Outcome extends Partial<Pick<EvaluationResult, 'predictions' | 'probab
 /** Resolves with the largest errors of any network, or with a sentence about what is wrong. */
 export async function runSelfTest(
   backend: WgslName,
-  vectors: VectorKernels,
+  vectorKernels: VectorKernels,
   testedPlan: TestedPlan,
 ): Promise<SelfTest | string> {
   const { plan, networks } = testedPlan.compiled
@@ -125,7 +125,7 @@ export async function runSelfTest(
       for (const network of untestedNetworks)
         trials[network] = await createTrial(testedPlan, cpuRunner, network, firstSeed + network)
       const [gpuOutcomes, gpuMs] = await measureTime(() =>
-        computeOnGpu(vectors, testedPlan, trials),
+        computeOnGpu(vectorKernels, testedPlan, trials),
       )
       for (const network of untestedNetworks) {
         const [trial, gpuOutcome] = [trials[network], gpuOutcomes[network]]
@@ -142,20 +142,20 @@ export async function runSelfTest(
           findFaultGiven(cpuOutcome) &&
           ((await findFaultAfterPerturbing(tolerances.perturbation)) ??
             (await findFaultAfterPerturbing(-tolerances.perturbation)))
-        const loss = computeLossError(gpuOutcome, cpuOutcome)
-        const gradient =
+        const lossError = computeLossError(gpuOutcome, cpuOutcome)
+        const gradientError =
           gpuOutcome.gradient && cpuOutcome.gradient
             ? relativeError(gpuOutcome.gradient, cpuOutcome.gradient)
             : 0
         const mayBeChance =
-          loss < GROSS_ERROR_FACTORS.loss * tolerances.tolerance &&
-          gradient < GROSS_ERROR_FACTORS.gradient * tolerances.tolerance
+          lossError < GROSS_ERROR_FACTORS.loss * tolerances.tolerance &&
+          gradientError < GROSS_ERROR_FACTORS.gradient * tolerances.tolerance
         if (fault && (!mayBeChance || attempt + 1 === MAX_ATTEMPTS))
           return networks > 1 ? `in worker ${network} of ${networks}, ${fault}` : fault
         if (fault) continue
         untestedNetworks.delete(network)
-        result.loss = Math.max(result.loss, loss)
-        result.gradient = Math.max(result.gradient, gradient)
+        result.loss = Math.max(result.loss, lossError)
+        result.gradient = Math.max(result.gradient, gradientError)
         result.speedup =
           ((cpuMs / countExamples(plan.model, trial.distinctExamples)) * plan.batch * networks) /
           gpuMs
@@ -174,7 +174,10 @@ async function createTrial(
   seed: number,
 ): Promise<Trial> {
   const { model, batch: count } = testedPlan.compiled.plan
-  let distinctCount = findLargestDivisor(count, network === 0 ? MAX_EXAMPLES : MAX_OTHER_EXAMPLES)
+  let distinctCount = findLargestDivisor(
+    count,
+    network === 0 ? MAX_EXAMPLES : MAX_EXAMPLES_OF_OTHER_NETWORKS,
+  )
   while (
     distinctCount < count &&
     (distinctCount < countMinExamples(model) || count % distinctCount > 0)
@@ -182,7 +185,7 @@ async function createTrial(
     distinctCount++
   const [distinctExamples, batch] = [distinctCount, count].map((size) => ({
     ...createTrialBatch(model, size, seed, distinctCount),
-    mode: keepFrozenMode(testedPlan.mode),
+    mode: toFrozenMode(testedPlan.mode),
   }))
   const trial = {
     parameters: createTrialParameters(model, seed),
@@ -190,7 +193,7 @@ async function createTrial(
     distinctExamples,
     batch,
   }
-  if (!model.batchNormScope || learnsStatistics(testedPlan)) return trial
+  if (!model.batchNormScope || updatesRunningStatistics(testedPlan)) return trial
   // With running statistics that do not fit the weights, activations would grow from layer to
   // layer.
   const { statistics } = await computeOnCpu(
@@ -202,8 +205,9 @@ async function createTrial(
 }
 
 /**
- * BatchNorm over a few values amplifies rounding errors beyond any tolerance, and torchvision's
- * networks end with one pixel on small images.
+ * Returns the fewest distinct examples that a test needs. BatchNorm over a few values amplifies
+ * rounding errors beyond any tolerance, and torchvision's networks end with one pixel on small
+ * images.
  */
 const countMinExamples = ({ nodes }: Model) =>
   Math.max(
@@ -214,21 +218,21 @@ const countMinExamples = ({ nodes }: Model) =>
     ),
   )
 
-const keepFrozenMode = (mode?: Mode) => (mode === 'frozen' || mode === 'folded' ? mode : undefined)
+const toFrozenMode = (mode?: Mode) => (mode === 'frozen' || mode === 'folded' ? mode : undefined)
 
-const learnsStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'>) =>
-  purpose === 'gradient' && !keepFrozenMode(mode)
+const updatesRunningStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'>) =>
+  purpose === 'gradient' && !toFrozenMode(mode)
 
 async function computeOnGpu(
-  vectors: VectorKernels,
+  vectorKernels: VectorKernels,
   testedPlan: TestedPlan,
   trials: readonly Trial[],
 ): Promise<Outcome[]> {
   const { compiled, purpose } = testedPlan
-  const { commands } = vectors
+  const { commands } = vectorKernels
   const { model, logits, batch: count } = compiled.plan
   const upload = (values: Float32Array) => {
-    const vector = new GpuVector(values.length, vectors)
+    const vector = new GpuVector(values.length, vectorKernels)
     vector.write(values)
     return vector
   }
@@ -245,7 +249,7 @@ async function computeOnGpu(
     const [results, values, stateAfter] = await Promise.all([
       purpose === 'logits' ? null : recordResultsRead(commands, compiled, batch, network).read(),
       purpose === 'gradient' ? read('gradient', model.size) : read(logits, logits.size),
-      model.batchNormScope && learnsStatistics(testedPlan)
+      model.batchNormScope && updatesRunningStatistics(testedPlan)
         ? read('state', model.stateSize)
         : undefined,
     ])
@@ -342,7 +346,7 @@ function findFault(
     if (!(error <= Math.max(tolerance, amplifiedError)))
       return describeError(name, error, Math.max(tolerance, amplifiedError))
     if (name !== 'gradient') continue
-    const negligible = negligibleShare * euclideanNorm(expected)
+    const negligibleNorm = negligibleShare * euclideanNorm(expected)
     for (const { name, offset, size } of model.parameters) {
       const [actualPart, expectedPart, perturbedPart] = [actual, expected, perturbedValues].map(
         (values) => values.subarray(offset, offset + size),
@@ -353,7 +357,7 @@ function findFault(
         amplifiedError,
         tensorAmplification && tensorAmplification * relativeError(perturbedPart, expectedPart),
       )
-      if (error > allowed && error * euclideanNorm(expectedPart) > negligible)
+      if (error > allowed && error * euclideanNorm(expectedPart) > negligibleNorm)
         return describeError(`gradient of ${name}`, error, allowed)
     }
   }

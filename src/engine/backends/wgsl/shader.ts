@@ -22,6 +22,8 @@ export function generateShader({
     ...Object.keys(integers),
     ...Object.keys(networkStrides ?? {}).map((name) => `apart_${name}`),
   ]
+  // This is all WGSL that may call the load and store functions. A buffer's `gate` is a condition
+  // in its store function.
   const accessingCode = [body, ...Object.values(buffers).map(({ gate }) => gate)].join()
   const declarations = Object.entries(buffers).flatMap(([name, binding], index) => [
     `@group(0) @binding(${index + 1}) var<storage, ${binding.writes ? 'read_write' : 'read'}> ${name}: array<${getStoredType(binding)}>;`,

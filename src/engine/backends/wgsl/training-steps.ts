@@ -1,6 +1,8 @@
 /*
- * Several simulated workers can share one GPU. If a plan has room for several networks, their
- * training steps wait for each other, and each kernel runs once for all of them.
+ * Lets several simulated workers share one GPU. A plan is a compiled training step, which can have
+ * room for several networks, one for each worker. The workers' steps then wait for each other, and
+ * each kernel runs once for all of them. To record a step is to add its commands to the GPU's next
+ * submission.
  */
 
 import { yieldToMessages } from '../../base/yield.ts'
@@ -62,6 +64,8 @@ export class StepBatcher {
   }
 
   private async recordWhenQuiet(): Promise<void> {
+    // `recordWaiting` replaces this array, so a different array means that these steps are
+    // recorded.
     const group = this.waitingSteps
     let [quietTurns, resultCount, lastGroupSize] = [0, 0, group.length]
     while (
@@ -69,17 +73,17 @@ export class StepBatcher {
       quietTurns < MAX_QUIET_TURNS &&
       resultCount < MAX_AWAITED_RESULTS
     ) {
-      const result = this.commands.nextResult()
-      await (result ?? yieldToMessages())
-      if (result) resultCount++
-      quietTurns = result || group.length > lastGroupSize ? 0 : quietTurns + 1
+      const pendingResult = this.commands.nextResult()
+      await (pendingResult ?? yieldToMessages())
+      if (pendingResult) resultCount++
+      quietTurns = pendingResult || group.length > lastGroupSize ? 0 : quietTurns + 1
       lastGroupSize = group.length
     }
     if (this.waitingSteps === group) this.recordWaiting()
   }
 
   private recordWaiting(): void {
-    const { commands, compiled } = this
+    const { commands, compiled: gpuPlan } = this
     const liveSteps = this.waitingSteps.filter(({ step }) => !step.hasWorkerLeft())
     for (const { step, reject } of this.waitingSteps)
       if (step.hasWorkerLeft())
@@ -88,14 +92,14 @@ export class StepBatcher {
     if (liveSteps.length === 0) return
     try {
       const steps = liveSteps.map(({ step }) => step)
-      recordNetworks(commands, compiled, steps)
-      const { size, stateSize } = compiled.plan.model
+      recordNetworks(commands, gpuPlan, steps)
+      const { size, stateSize } = gpuPlan.plan.model
       steps.forEach(({ gradient, state }, network) => {
-        commands.copy(compiled.locate('gradient', network), gradient, size * 4)
-        if (state) commands.copy(compiled.locate('state', network), state, stateSize * 4)
+        commands.copy(gpuPlan.locate('gradient', network), gradient, size * 4)
+        if (state) commands.copy(gpuPlan.locate('state', network), state, stateSize * 4)
       })
       liveSteps.forEach(({ step, resolve }, network) => {
-        resolve(recordResultsRead(commands, compiled, step.batch, network))
+        resolve(recordResultsRead(commands, gpuPlan, step.batch, network))
       })
     } catch (error) {
       for (const { reject } of liveSteps) reject(error)
@@ -120,6 +124,7 @@ export function recordNetworks(
     if (images instanceof Float32Array) return
     commands.write(images.bytes, locate('pixels', network))
     commands.write(Int32Array.from(images.crops), locate('crops', network))
+    /** The table has the normalized value of each pixel byte. */
     commands.write(images.table, locate('table', network))
   })
   const dispatch = ({ pipeline, group, grid, flops }: GpuPlan['dispatches'][number]) => {
@@ -127,8 +132,9 @@ export function recordNetworks(
     commands.countFlops(flops * inputs.length)
   }
   // The first dispatch creates normalized images from stored ones.
-  const [normalize, ...otherDispatches] = dispatches
-  if (inputs.some(({ batch: { images } }) => !(images instanceof Float32Array))) dispatch(normalize)
+  const [normalizeImages, ...otherDispatches] = dispatches
+  if (inputs.some(({ batch: { images } }) => !(images instanceof Float32Array)))
+    dispatch(normalizeImages)
   inputs.forEach(({ batch: { images } }, network) => {
     if (images instanceof Float32Array) commands.write(images, locate(plan.images, network))
   })

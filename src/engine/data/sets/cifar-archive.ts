@@ -160,10 +160,10 @@ export function checkArchive(
   bytes: number,
   sha256: string,
 ): void {
-  const archiveByName = /-py/.test(getBaseName(archiveName))
+  const archiveGuessedFromName = /-py/.test(getBaseName(archiveName))
     ? format.python.archive
     : format.archive
-  const archive = findArchiveBySize(format, bytes) ?? archiveByName
+  const archive = findArchiveBySize(format, bytes) ?? archiveGuessedFromName
   if (bytes !== archive.bytes)
     throw new LabError(
       'dataset',

@@ -22,7 +22,7 @@ export interface CifarFormat extends PublishedDataset {
   testRecords: number
   /** The archive of the binary version. */
   archive: PublishedFile
-  /** The checksums are those that Keras pins. */
+  /** The Python version of the data set. Its checksums are those that Keras pins. */
   python: PythonVersion
 }
 

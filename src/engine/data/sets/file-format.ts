@@ -25,13 +25,13 @@ export interface FileFormat<Description extends PublishedDataset = PublishedData
   /**
    * Validates the files, and returns their records. The records must not be sorted by class, as a
    * run on a subset takes the first ones.
-   * @param partial accepts any number of images above zero
+   * @param acceptsAnyCount accepts any number of images above zero
    * @throws LabError `dataset` that names the file and its first mistake
    */
   readRecords(
     dataset: Description,
     files: OfficialFiles,
-    partial: boolean,
+    acceptsAnyCount: boolean,
   ): Record<Split, ImageRecords[]>
   /**
    * Returns the official name of a file, also if a browser or an unpacker has changed it. Null for

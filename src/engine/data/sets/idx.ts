@@ -171,9 +171,9 @@ export const idxFileFormat: FileFormat<IdxFormat> = {
     )
   },
   read: (dataset, files) => readSeparateFiles(idxFileFormat, dataset, files),
-  readRecords: (dataset, { train, test }, partial) => ({
-    train: [readIdxRecords(dataset, 'train', train, partial)],
-    test: [readIdxRecords(dataset, 'test', test, partial)],
+  readRecords: (dataset, { train, test }, acceptsAnyCount) => ({
+    train: [readIdxRecords(dataset, 'train', train, acceptsAnyCount)],
+    test: [readIdxRecords(dataset, 'test', test, acceptsAnyCount)],
   }),
   findOfficialName: (file) => findOfficialIdxName(mnistFormats, file),
   mayLackTrainFiles: false,
@@ -236,7 +236,7 @@ const MEAN_TOLERANCE = 0.02
 
 /**
  * Reads a file of images and the file of their labels.
- * @param partial accepts any number of images above zero
+ * @param acceptsAnyCount accepts any number of images above zero
  * @throws LabError `dataset` that names the file and, for a file of another data set, which
  * data set that seems to be
  */
@@ -244,7 +244,7 @@ export function readIdxRecords(
   dataset: IdxFormat,
   split: Split,
   [imagesFile, labelsFile]: NamedBytes[],
-  partial: boolean,
+  acceptsAnyCount: boolean,
 ): ImageRecords {
   const { title, imageShape } = dataset
   const [height, width] = imageShape
@@ -269,8 +269,8 @@ export function readIdxRecords(
     labels: { name: labelsFile.name, values: labelBytes },
     getPixels,
   }
-  const records = toImageRecords(dataset, split, rawImages, partial)
-  if (!partial)
+  const records = toImageRecords(dataset, split, rawImages, acceptsAnyCount)
+  if (!acceptsAnyCount)
     checkDatasetIdentity(dataset, split, {
       images: imagesFile,
       pixels,
@@ -299,7 +299,7 @@ export function toImageRecords(
   dataset: IdxFormat,
   split: Split,
   rawImages: RawImages,
-  partial: boolean,
+  acceptsAnyCount: boolean,
 ): ImageRecords {
   const { title, classNames, imageShape, firstLabel = 0, isTransposed = false } = dataset
   const { count, imagesFileName, labels, getPixels, getOwner } = rawImages
@@ -312,7 +312,7 @@ export function toImageRecords(
       'dataset',
       `${labels.name}: label ${labelValues[invalidIndex]} of image ${invalidIndex} is out of range; ${title} has ${firstLabel} to ${lastLabel}. The file is damaged or not of ${title}.`,
     )
-  if (!partial) checkImageCount(dataset, split, imagesFileName, count)
+  if (!acceptsAnyCount) checkImageCount(dataset, split, imagesFileName, count)
   const order = shuffleIfSorted(labelValues, split)
   const toFileIndex = (record: number) => (order ? order[record] : record)
   const copyPixels = isTransposed ? copyTransposed : copyRows

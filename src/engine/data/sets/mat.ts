@@ -102,14 +102,14 @@ const inflate = (name: string, bytes: Uint8Array) =>
 
 /**
  * Reads the images of a variable that `unpackMat` has returned.
- * @param partial accepts any number of images above zero
+ * @param acceptsAnyCount accepts any number of images above zero
  * @throws LabError `dataset` if something is missing or does not fit
  */
 export function readMatRecords(
   dataset: IdxFormat,
   split: Split,
   { name, bytes }: NamedBytes,
-  partial: boolean,
+  acceptsAnyCount: boolean,
 ): ImageRecords {
   const splitStruct = readField(name, parseMatrix(name, bytes), split)
   const [images, labels, writers] = ['images', 'labels', 'writers'].map((field) =>
@@ -147,7 +147,7 @@ export function readMatRecords(
       getPixels: createImageReader(pixels, count, pixelsPerImage),
       getOwner: (record) => writerIds[record],
     },
-    partial,
+    acceptsAnyCount,
   )
 }
 

@@ -5,11 +5,11 @@
 
 import { z } from 'zod'
 import {
-  BLOCKS,
   DEFAULT_LORA,
   loraTargetNames,
-  PATCH,
+  PATCH_SIDE,
   parseLoraTargets,
+  TRANSFORMER_BLOCK_COUNT,
 } from '../../models/dinov2.ts'
 import type { Setting } from './setting.ts'
 
@@ -41,18 +41,21 @@ export const loraSettings = {
     label: 'LoRA targets',
   },
   loraBlocks: {
-    schema: z.int().min(1).max(BLOCKS).default(DEFAULT_LORA.loraBlocks),
+    schema: z.int().min(1).max(TRANSFORMER_BLOCK_COUNT).default(DEFAULT_LORA.loraBlocks),
     help: 'How many of the last blocks get adapters. The backward pass skips the others',
     label: 'Adapted blocks',
   },
   inputSize: {
     schema: z
       .int()
-      .min(2 * PATCH)
-      .max(16 * PATCH)
-      .refine((size) => size % PATCH === 0, `allowed: multiples of ${PATCH}, the size of a patch`)
+      .min(2 * PATCH_SIDE)
+      .max(16 * PATCH_SIDE)
+      .refine(
+        (size) => size % PATCH_SIDE === 0,
+        `allowed: multiples of ${PATCH_SIDE}, the size of a patch`,
+      )
       .default(DEFAULT_LORA.inputSize),
-    help: `The size to which the pretrained model scales images, a multiple of ${PATCH}. Time grows with its square`,
+    help: `The size to which the pretrained model scales images, a multiple of ${PATCH_SIDE}. Time grows with its square`,
     unit: 'pixels',
   },
 } satisfies Record<string, Setting>

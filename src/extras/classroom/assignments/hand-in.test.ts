@@ -8,7 +8,12 @@ import { MetricsStore } from '../../../app/record/metrics/metrics-store.ts'
 import { createArchivedRun } from '../../../app/record/past-runs/finished-run.fixture.ts'
 import { computeRunFigures } from '../../../app/record/past-runs/stored-run.ts'
 import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
-import { CONFIG_VERSION, DIVERGED, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
+import {
+  CONFIG_VERSION,
+  DIVERGED_MESSAGE,
+  parseRunConfig,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import { escapeText } from '../../experiments/figures/drawing.ts'
 import { computeVerdicts, countAnswers, groupSubmissions } from './check.ts'
 import { type HandIn, parseHandIn, readHandIn, type Submission } from './file.ts'
@@ -69,7 +74,7 @@ it('takes only finished runs with exactly the settings of a row', () => {
   expect(findRunForRow(even, [{ ...failed, message: 'Out of memory.' }])).toBeUndefined()
   expect(
     findRunForRow(even, [
-      { ...failed, message: `the loss is NaN: ${DIVERGED}; take a smaller learning rate` },
+      { ...failed, message: `the loss is NaN: ${DIVERGED_MESSAGE}; take a smaller learning rate` },
     ]),
     'it always diverges',
   ).toBeDefined()

@@ -13,12 +13,13 @@ import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from '
 /** A magnitude beyond that of any score. */
 const MASKED_SCORE: f32 = 1e30
 
-// Which tokens a token cannot attend to (`AttentionMask`); 0: none of them.
+// The values of `mask` (`AttentionMask`): a token cannot attend to itself, or to later tokens. With
+// 0, it attends to all.
 const MASK_SELF = 1
 const MASK_CAUSAL = 2
 /**
- * If tokens cannot attend to later ones, weights are 0 behind the diagonal. The products then go through the matrix in blocks of this many rows
- * or columns, and skip the blocks that are 0.
+ * With a causal mask, weights are 0 above the diagonal. The products then go through the matrix in
+ * blocks of this many rows or columns, and skip the blocks that are 0.
  */
 const BLOCK = 16
 
@@ -33,7 +34,8 @@ export function attentionScratch(tokens: i32, headSize: i32): i32 {
 }
 
 /**
- * Computes y [batch, tokens, width] = softmax(temperature q k') v, and logSums [batch, heads, tokens].
+ * Computes y [batch, tokens, width] = softmax(temperature q k') v, and logSums [batch, heads,
+ * tokens], the log-sum-exp of each query's scores.
  * @param temperatures [heads], or 0 for 1 / sqrt(size of a head)
  */
 export function attention(
@@ -129,7 +131,11 @@ function isQuantized(tokens: i32, headSize: i32, mask: i32): bool {
   return usesIntegers && mask !== MASK_CAUSAL && headSize % 16 === 0 && tokens >= 32 && max(tokens, headSize) <= MAX_SUMMED
 }
 
-/** Computes to [tokens, row] = q k'. Rows of q are `ldq` floats apart, and those of k `ldk`. */
+/**
+ * Computes to [tokens, row] = q k', where `row` is the number of tokens padded to whole panels.
+ * Rows of q are `ldq` floats apart, and those of k `ldk`. `packed` is scratch for the packed right
+ * factor.
+ */
 function computeScores(q: usize, ldq: i32, k: usize, ldk: i32, tokens: i32, headSize: i32, mask: i32, packed: usize, to: usize): void {
   const row = padToPanels(tokens)
   if (isQuantized(tokens, headSize, mask)) {
@@ -200,7 +206,10 @@ function sumOverQueries(
   }
 }
 
-/** Computes the unnormalized weights of token i from its scores, and returns their sum. Weights are 0 up to the end of the block. */
+/**
+ * Computes the unnormalized weights exp(temperature score + shift) of token i, and returns their
+ * sum. With a causal mask, the weights of later tokens are set to 0 up to the end of the block.
+ */
 function computeRowWeights(scores: usize, weights: usize, temperature: f32, shift: f32, i: i32, tokens: i32, mask: i32): f32 {
   if (mask !== MASK_CAUSAL) return exponentiateAndSum(scores, weights, temperature, shift, tokens)
   const writtenCount = (i + 4) & ~3

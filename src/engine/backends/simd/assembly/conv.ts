@@ -36,7 +36,11 @@ const INPUT_BLOCK: i32 = 32
 /** number of inputs for which the gradient of the weights is written at once */
 const GRADIENT_BLOCK_INPUTS: i32 = 64
 
-/** Returns the number of floats of scratch for each of the three functions below. */
+/**
+ * Returns the number of floats of scratch for each of the three functions below. A patch is the row
+ * of `inputs` values that one output pixel reads (im2col.ts). "Quantized" products use int16
+ * (int16-matmul.ts).
+ */
 export function convScratch(height: i32, width: i32, channels: i32, outChannels: i32, kernel: i32, padding: i32): i32 {
   const inputs = kernel * kernel * channels
   return (
@@ -47,7 +51,11 @@ export function convScratch(height: i32, width: i32, channels: i32, outChannels:
   )
 }
 
-/** Computes y = conv(x, weight [kernel, kernel, channels, outChannels]) (+ bias). */
+/**
+ * Computes y = conv(x, weight [kernel, kernel, channels, outChannels]) (+ bias). Here and below,
+ * `pitch` is the number of floats in a row of the padded image, and `line` that in a row of the
+ * window.
+ */
 export function conv(
   x: usize,
   weight: usize,

@@ -81,7 +81,10 @@ export function depthwiseFilterGradient(x: usize, dy: usize, gradient: usize, li
     }
 }
 
-/** Computes to [channels] = start (or zero) + the sum of a b over the pairs of a list. Sixteen channels at a time keep four sums in flight. */
+/**
+ * Computes to [channels] = start (or zero) + the sum of a b over the pairs (a, b) of a list. It
+ * takes sixteen channels at a time, so that the processor can overlap four independent sums.
+ */
 function sumProducts(list: usize, count: i32, start: usize, to: usize): void {
   const end = list + ((<usize>count) << 3)
   const row = (<usize>channels) << 2

@@ -3,8 +3,10 @@
 // Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
 
 /**
- * Computes x [batch, height, width, channels] from stored bytes. `crops` has row, column and flags of each image (stored-images.ts), and `table`
- * the value of each byte in each channel.
+ * Computes x [batch, height, width, channels] from stored bytes. `crops` has three bytes for each
+ * image (stored-images.ts): its shift in rows, its shift in columns, and flags (1 mirrors it, 2
+ * pads it by reflection instead of with black). `table` [channels, 256] has the float that each
+ * byte stands for.
  */
 export function decodeImages(bytes: usize, crops: usize, table: usize, x: usize, batch: i32, height: i32, width: i32, channels: i32): void {
   for (let n = 0; n < batch; n++) {
@@ -40,8 +42,9 @@ function reflect(position: i32, size: i32): i32 {
 }
 
 /**
- * Computes y [batch, height, width, out], the values of each square of 2 x 2 pixels of x, with its lower right corner at the pixel, times filters
- * [2, 2, channels, out]. `outChannels` must be a multiple of 4. Beyond the edge, pixels are the same as at the edge.
+ * Computes y [batch, height, width, outChannels] as a convolution of x with filters [2, 2,
+ * channels, outChannels]. The window's lower right corner is at the output pixel. `outChannels`
+ * must be a multiple of 4. Beyond the edge, pixels are the same as at the edge.
  */
 export function whiten(x: usize, filters: usize, y: usize, batch: i32, height: i32, width: i32, channels: i32, outChannels: i32): void {
   const pixelBytes = (<usize>channels) << 2

@@ -18,7 +18,10 @@ export function enableIntegers(): void {
   usesIntegers = true
 }
 
-/** Whether a dense layer uses integers. Quantizing a value pays if it takes part in this many products. */
+/**
+ * Whether a dense layer uses integers. Quantizing a value pays only if it takes part in at least 32
+ * products.
+ */
 export function isQuantized(rows: i32, inputs: i32, outputs: i32): bool {
   return usesIntegers && inputs % 16 === 0 && outputs % 16 === 0 && min(rows, min(inputs, outputs)) >= 32
 }
@@ -45,6 +48,8 @@ export function int16Multiply(
   ldAddend: i32,
   scratch: usize,
 ): void {
+  // The k terms of each sum are cut into blocks of about equal length. That length, `block`, is a
+  // multiple of 8.
   const blocks = (k + BLOCK - 1) / BLOCK
   const block = ((k + blocks - 1) / blocks + 7) & ~7
   for (let first = 0; first < k; first += block) {
@@ -70,7 +75,11 @@ export function int16Multiply(
   }
 }
 
-/** Does the same for a single block, and with a right factor that is packed already. */
+/**
+ * Does the same as `int16Multiply` for a single block, with a right factor that is already packed
+ * into panels. A panel holds 16 quantized rows or columns, followed by their scales. `lda` and
+ * `ldc` are the distances between rows, in floats.
+ */
 export function multiplyPanels(
   a: usize,
   lda: i32,
@@ -110,7 +119,11 @@ export function multiplyPanels(
   }
 }
 
-/** Computes c [rows, 16] (+ addend), two rows at a time. Scales are `pairBytes` bytes behind the beginning of a panel. */
+/**
+ * Computes c [rows, 16] (+ addend) from the panels a and b, two rows at a time. A panel has
+ * `pairBytes` bytes of int16 pairs, and then its scales. `rowAddend` and `rowC` are the distances
+ * between rows, in bytes.
+ */
 function multiplyTwoPanels(a: usize, b: usize, pairBytes: usize, rows: i32, addend: usize, rowAddend: usize, c: usize, rowC: usize): void {
   const scales = b + pairBytes
   do {
@@ -166,6 +179,10 @@ function multiplyTwoPanels(a: usize, b: usize, pairBytes: usize, rows: i32, adde
   } while (rows)
 }
 
+/**
+ * Converts 16 integer sums to floats, multiplies them by the row's `scale` and the columns'
+ * `scales`, adds the addend, and stores them.
+ */
 function storeRow(c0: v128, c1: v128, c2: v128, c3: v128, scale: v128, scales: usize, addend: usize, to: usize): void {
   c0 = f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(c0), scale), v128.load(scales, 0))
   c1 = f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(c1), scale), v128.load(scales, 16))

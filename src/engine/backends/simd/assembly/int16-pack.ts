@@ -23,7 +23,10 @@ const constants: usize = memory.data<u32>([
 ])
 const zeros: usize = memory.data(64, 16)
 
-/** Packs the columns of matrix [k, n], which is read in whole panels. Zeros fill k up to a multiple of 4. */
+/**
+ * Packs the columns of matrix [k, n], whose rows are `ld` floats apart. The matrix is read in whole
+ * panels. Zeros fill k up to a multiple of 4.
+ */
 export function packColumns(matrix: usize, ld: i32, k: i32, n: i32, panels: usize): void {
   const magnitudeMask = v128.load32_splat(constants)
   const roundingShift = v128.load32_splat(constants + 8)
@@ -78,6 +81,7 @@ export function packRows(matrix: usize, ld: i32, m: i32, k: i32, panels: usize):
   const row = (<usize>ld) << 2
   const bytes = (<usize>((k + 3) & ~3)) << 2
   const last = matrix + <usize>(m - 1) * row
+  // A panel's scales begin `8 * bytes` after its first pair.
   if (m & 15) memory.fill(addressInPanels(panels, m & ~15, k) + 8 * bytes, 0, 64)
   // This is a loop of its own, so that no row waits for its division.
   for (let i = 0; i < m; i += 4) {
@@ -131,6 +135,10 @@ export function packRows(matrix: usize, ld: i32, m: i32, k: i32, panels: usize):
   }
 }
 
+/**
+ * Returns the size of a panel: 16 times k int16 values, with k rounded up to a multiple of 4, and
+ * 64 bytes of scales.
+ */
 export function panelBytes(k: i32): usize {
   return ((<usize>((k + 3) & ~3)) << 5) + 64
 }
@@ -140,6 +148,9 @@ export function addressInPanels(panels: usize, i: i32, k: i32): usize {
   return panels + <usize>(i >> 4) * panelBytes(k) + ((<usize>(i & 15)) << 2)
 }
 
+/**
+ * Returns the largest magnitude of each of the four rows at the addresses a to d, one in each lane.
+ */
 function findRowMaxima(a: usize, b: usize, c: usize, d: usize, bytes: usize): v128 {
   const magnitudeMask = v128.load32_splat(constants)
   let w = v128.load32_splat(constants + 4)
@@ -157,6 +168,10 @@ function findRowMaxima(a: usize, b: usize, c: usize, d: usize, bytes: usize): v1
   return i32x4.max_s(v128.shuffle<f64>(wx, yz, 0, 2), v128.shuffle<f64>(wx, yz, 1, 3))
 }
 
+/**
+ * Scales and rounds two vectors to int16. Each lane of the result has `first` in its lower half and
+ * `second` in its upper half.
+ */
 function quantizePair(first: v128, second: v128, factors: v128, roundingShift: v128): v128 {
   const upper = i32x4.shl(f32x4.add(f32x4.mul(second, factors), roundingShift), 16)
   return v128.shuffle<i16>(f32x4.add(f32x4.mul(first, factors), roundingShift), upper, 0, 9, 2, 11, 4, 13, 6, 15)

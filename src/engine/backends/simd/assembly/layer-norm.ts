@@ -66,7 +66,8 @@ export function layerNormGradient(
       storeLanes(scaleGradient + at, multiplyAdd(outputGradient, normalized, v128.load(scaleGradient + at)), columns - c)
       storeLanes(biasGradient + at, f32x4.add(v128.load(biasGradient + at), outputGradient), columns - c)
     }
-    // dx = inverse (scale dy - mean(scale dy) - normal mean(scale dy normal))
+    // dx = inverse (scale dy - base + normalized slope), with base = mean(scale dy) and slope =
+    // -mean(scale dy normalized).
     const base = f32x4.splat(sumLanes(sums) / <f32>columns)
     const slope = f32x4.splat(-sumLanes(products) / <f32>columns)
     for (let c = 0; c < columns; c += 4) {

@@ -20,7 +20,7 @@ export function normScratch(channels: i32): i32 {
   return 6 * <i32>(channelVectorBytes(channels) >> 2)
 }
 
-/** Computes the statistics. */
+/** Computes the mean and 1 / sqrt(variance + epsilon) of each group of each image. */
 export function normStatistics(
   x: usize,
   statistics: usize,
@@ -101,7 +101,11 @@ export function normApply(
   }
 }
 
-/** Computes dx and the gradients of scale and bias. With relu, it also computes dz = dy where y > 0; otherwise dz must be dy. */
+/**
+ * Computes dx and the gradients of scale and bias. dz is the gradient before the ReLU: with `relu`,
+ * this writes dz = dy where y > 0, and otherwise dz must be dy. `isFrozen` says that the statistics
+ * are constants.
+ */
 export function normGradient(
   x: usize,
   y: usize,
@@ -143,7 +147,9 @@ export function normGradient(
       memory.fill(sums, 0, vectorBytes)
       memory.fill(products, 0, vectorBytes)
     }
-    // dx = inverse (scale dz - mean(scale dz) - (x - mean) inverse mean(scale dz xhat))
+    // dx = inverse (scale dz - base - (x - mean) slope), with base = mean(scale dz) and slope =
+    // inverse mean(scale dz xhat).
+    // Here, inverse = 1 / sqrt(variance + epsilon) and xhat = (x - mean) inverse.
     for (let g = 0; g < groups; g++) {
       const first = (<usize>(g * groupChannels)) << 2
       const inverse = load<f32>(statistics + ((<usize>g) << 3), 4)
@@ -169,7 +175,10 @@ export function runningStatistics(mean: usize, variance: usize, statistics: usiz
   }
 }
 
-/** Moves the running mean and variance (over count - 1) towards those of the statistics by `momentum`. */
+/**
+ * Moves the running mean and variance towards those of the batch by `momentum`. The batch's
+ * variance is made unbiased, where `count` is the number of values of a channel.
+ */
 export function moveRunning(statistics: usize, mean: usize, variance: usize, channels: i32, count: i32, epsilon: f32, momentum: f32): void {
   const unbiased = <f32>count / <f32>(count - 1)
   for (let c = 0; c < channels; c++) {

@@ -28,8 +28,9 @@ export function reluGradient(y: usize, dy: usize, dx: usize, count: i32): void {
 }
 
 /**
- * Computes y [batch, size] from x: each value times `factor`, or 0 if its random bits are below `threshold`. They follow from the seed of its image, the
- * layer's index and its place within the period (models/dropout.ts).
+ * Computes y [batch, size] from x: each value times `factor`, or 0 if its random bits are below
+ * `threshold`. These bits are a hash of the image's seed, the layer's `index`, and the value's
+ * position modulo `period` (models/dropout.ts).
  */
 export function dropout(
   x: usize,
@@ -73,7 +74,11 @@ function mixBits(h: v128): v128 {
 /** number of values for which GELU is computed at once */
 const BLOCK: i32 = 512
 const gaussians: usize = (memory.data(4 * BLOCK + 64) + 63) & ~63
-/** Constants are read from memory, since engines would build SIMD literals anew at every use. */
+/**
+ * Constants are read from memory, since engines would build SIMD literals anew at every use. By
+ * byte offset, they are: -0.5 (0), 1 / sqrt(2 pi) (4), p / sqrt(2) (8) and a5 down to a1 (12 to 28)
+ * of the erf approximation in `gelu`, 0.5 (32), and 1 (36).
+ */
 const constants: usize = memory.data<f32>([
   -0.5,
   0.3989422804014327,

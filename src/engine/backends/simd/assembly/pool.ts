@@ -21,6 +21,7 @@ export function maxPool(x: usize, y: usize): void {
         const corner = firstPixelInside(x, n, row, column)
         for (let i = 0, from = corner; i < rows; i++, from += lineBytes)
           for (let j = 0, at = from; j < columns; j++, at += pixelBytes) {
+            // The window's first pixel is compared with itself, which initializes y.
             const previous = at === corner ? at : y
             // @widen
             for (let c = 0; c < floats; c += 4) {
@@ -34,7 +35,11 @@ export function maxPool(x: usize, y: usize): void {
     }
 }
 
-/** Gives the gradient to the largest value of each window, or to the first of several. Values outside all windows get zero. */
+/**
+ * Gives the gradient to the largest value of each window, or to the first of several. Values
+ * outside all windows get zero. `unassigned` keeps dy in the lanes whose largest value has not been
+ * found yet.
+ */
 export function maxPoolGradient(x: usize, y: usize, dy: usize, dx: usize): void {
   const floats = channels
   const pixelBytes = (<usize>floats) << 2

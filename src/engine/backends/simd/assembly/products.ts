@@ -7,11 +7,16 @@ export function multiplyLinesScratch(length: i32): i32 {
   return 8 * length + 16
 }
 
-/** Computes c [n, m], the products of the n lines of a with the m lines of b. If c is known to be symmetric, about half of it is copied, from the same places as in orthogonal.ts. */
+/**
+ * Computes c [n, m], the dot products of the n lines of a with the m lines of b, each of `length`
+ * values. If c is known to be symmetric, about half of it is mirrored from the other half: the same
+ * entries as in orthogonal.ts.
+ */
 export function multiplyLines(a: usize, b: usize, c: usize, n: i32, m: i32, length: i32, isSymmetric: bool, scratch: usize): void {
   const lineBytes = (<usize>length) << 3
   const block = scratch + 8 * lineBytes
   for (let j = 0; j < m; j += 8) {
+    // Eight lines of b are interleaved in scratch, as [length, 8]. `block` follows them.
     for (let lane = 0; lane < 8; lane++) {
       const from = b + <usize>min(j + lane, m - 1) * lineBytes
       for (let k: usize = 0; k < lineBytes; k += 8) store<f64>(scratch + 8 * k + ((<usize>lane) << 3), load<f64>(from + k))
@@ -30,6 +35,9 @@ export function multiplyLines(a: usize, b: usize, c: usize, n: i32, m: i32, leng
   }
 }
 
+/**
+ * Computes block [2, 8], the dot products of the lines a0 and a1 with eight interleaved lines b.
+ */
 function multiplyTwoByEight(a0: usize, a1: usize, b: usize, length: i32, block: usize): void {
   let c00 = f64x2.splat(0)
   let c01 = c00

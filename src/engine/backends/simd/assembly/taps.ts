@@ -44,6 +44,11 @@ export function tapsScratch(inChannels: i32, outChannels: i32, groups: i32): i32
   )
 }
 
+/**
+ * Computes y = conv(x, weight) (+ bias). `xRows` is the beginning of the scratch. `inputs` and
+ * `outputs` are the channels of one group, and `panels` is the number of floats of its packed
+ * weights.
+ */
 export function tapsConv(x: usize, weight: usize, bias: usize, y: usize, outChannels: i32, groups: i32, xRows: usize): void {
   const inputs = channels / groups
   const outputs = outChannels / groups
@@ -53,7 +58,8 @@ export function tapsConv(x: usize, weight: usize, bias: usize, y: usize, outChan
   const packed = pixelAddress(yRows, MAX_LISTED_PIXELS, yPitch)
   const panels = packedSize(inputs, outputs)
   const pixels = batch * outHeight * outWidth
-  // In conv.ts, pixels are computed in pairs that begin with the bias, and one that is left over ends with it.
+  // conv.ts computes pixels in pairs, whose sums begin with the bias, and adds the bias last for a
+  // pixel that is left over. The same order is kept here.
   const pairedWidth = outWidth & ~1
   memory.fill(y, 0, (<usize>(pixels * outChannels)) << 2)
   if (bias) for (let i = 0; i < pixels; i++) if (i % outWidth < pairedWidth) copyTo(pixelAddress(y, i, outChannels), bias, outChannels)
@@ -67,7 +73,9 @@ export function tapsConv(x: usize, weight: usize, bias: usize, y: usize, outChan
       for (let g = 0; g < groups; g++) {
         if (!isPacked) pack(pixelAddress(weights, g, outputs), outChannels, inputs, outputs, pixelAddress(packed, g, panels))
         const sums = pixelAddress(yRows, g, outputs)
-        // A single last row would be rounded differently, and results must not depend on how threads divide the batch (shared-layers.ts).
+        // The number of rows is rounded up to an even one. A single last row would be rounded
+        // differently, and results must not depend on how threads divide the batch
+        // (shared-layers.ts).
         multiply(
           pixelAddress(xRows, g, inputs),
           xPitch,
@@ -163,10 +171,12 @@ export function tapsFilterGradient(x: usize, dy: usize, gradient: usize, outChan
   }
 }
 
+/** Returns one address of a pair in `pixelPairs`. `side` is X or Y. */
 function listedAddress(side: usize, index: i32): usize {
   return load<usize>(pixelPairs + ((<usize>index) << 3) + side)
 }
 
+/** Copies the listed pixels of x or of y, each with `floats` channels, into padded rows. */
 function gatherRows(side: usize, count: i32, floats: i32, rows: usize): void {
   for (let i = 0; i < count; i++) copyTo(pixelAddress(rows, i, floats + ROW_PADDING), listedAddress(side, i), floats)
 }

@@ -58,6 +58,8 @@ export function findLargeEntries(v: usize, count: i32, threshold: f32, maxCount:
   let foundCount = 0
   for (let i = 0; i < count; i += 4) {
     const lanes = v128.load(v + ((<usize>i) << 2))
+    // The mask has a bit for each of the four entries that qualifies. The loop below takes its bits
+    // from the lowest on.
     let mask = i32x4.bitmask(v128.and(f32x4.ge(f32x4.abs(lanes), bound), f32x4.ne(lanes, zero)))
     if (count - i < 4) mask &= (1 << (count - i)) - 1
     while (mask) {

@@ -50,6 +50,7 @@ export function listPixels(tap: i32, first: i32, x: usize, y: usize, outChannels
   for (let i = first; i < end; i++) {
     const inRow = row * strideY + down
     const inColumn = column * strideX + right
+    // As unsigned numbers, negative positions are too large, so one comparison checks both edges.
     if (<u32>inRow < <u32>height && <u32>inColumn < <u32>width)
       setPair(list, count++, pixelAddress(x, (n * height + inRow) * width + inColumn, channels), pixelAddress(y, i, outChannels))
     if (++column < outWidth) continue
@@ -61,11 +62,13 @@ export function listPixels(tap: i32, first: i32, x: usize, y: usize, outChannels
   return count
 }
 
+/** Writes the addresses a and b as one entry of the list. An entry has 8 bytes. */
 export function setPair(list: usize, index: i32, a: usize, b: usize): void {
   store<usize>(list + ((<usize>index) << 3), a)
   store<usize>(list + ((<usize>index) << 3), b, 4)
 }
 
+/** Returns the address of a pixel, where `floats` is the number of channels of each pixel. */
 export function pixelAddress(pixels: usize, index: i32, floats: i32): usize {
   return pixels + ((<usize>(index * floats)) << 2)
 }

@@ -23,7 +23,10 @@ export function transformFilters(weight: usize, channels: i32, outChannels: i32,
   transform(weight, channels * outChannels, false, channels, outChannels, to)
 }
 
-/** Transforms weight [3, 3, outChannels, channels], perhaps rotated by 180 degrees, into 36 packed matrices [channels, outChannels]. */
+/**
+ * Transforms weight [3, 3, outChannels, channels] into 36 packed matrices [channels, outChannels].
+ * With `rotated`, each filter is first rotated by 180 degrees.
+ */
 export function transposeFilters(weight: usize, channels: i32, outChannels: i32, rotated: bool, to: usize): void {
   const tap = channels * outChannels
   transform(rotated ? weight + ((<usize>(8 * tap)) << 2) : weight, rotated ? -tap : tap, true, channels, outChannels, to)
@@ -49,7 +52,10 @@ function transform(weight: usize, tap: i32, isTransposed: bool, channels: i32, o
     }
 }
 
-/** Computes G g, which turns three lines of `count` floats into six, perhaps in their place. */
+/**
+ * Computes G g, which turns three lines of `count` floats into six. `step` and `toStep` are the
+ * distances between lines in bytes. The result may overwrite the input.
+ */
 function combineFilterLines(from: usize, step: usize, count: i32, to: usize, toStep: usize): void {
   const quarter = v128.load32_splat(constants)
   const sixth = v128.load32_splat(constants + 4)

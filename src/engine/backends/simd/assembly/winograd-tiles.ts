@@ -44,8 +44,10 @@ export function stripSize(width: i32, channels: i32): i32 {
 }
 
 /**
- * Computes B' d B from the 6x6 inputs of a tile, for the 36 matrices. The first tile of a row combines the columns for all of them, in `strip`. So
- * tiles must come in order, and `strip` must begin as zeros.
+ * Computes B' d B from the 6x6 inputs d of a tile, and writes the result to the 36 matrices at
+ * `to`. The first tile of a row of tiles combines the columns for that whole row, and keeps them in
+ * the buffer `strip`. So tiles must come in order, and `strip` must begin as zeros. `padding` is 1
+ * if x needs a border of zeros, and 0 if x includes its border.
  */
 export function transformInput(x: usize, padding: i32, strip: usize, tile: i32, height: i32, width: i32, channels: i32, to: usize): void {
   const tilesPerRow = width >> 2
@@ -57,6 +59,8 @@ export function transformInput(x: usize, padding: i32, strip: usize, tile: i32, 
     const floats = (width + 2 - 2 * padding) * channels
     const line = (<usize>floats) << 2
     const from = x + <usize>((tile / countTiles(height, width)) * (height + 2 - 2 * padding) + top + 1 - padding) * line
+    // `zeros`, `first` and `last` are offsets from `from`. Beyond the image, the strip's row of
+    // zeros is read.
     const zeros = strip + 6 * rowBytes - from
     const first = padding && top === 0 ? zeros : 0 - line
     const last = padding && top + 4 === height ? zeros : 4 * line
@@ -77,8 +81,10 @@ export function transformInput(x: usize, padding: i32, strip: usize, tile: i32, 
 }
 
 /**
- * Computes B' d `repeats` times, where d is six lines of `count` floats. The inner four begin at `from`, `step` bytes apart. The outer two are `first` and
- * `last` bytes behind `from`, and the next d begins `next` bytes later.
+ * Computes B' d `repeats` times, where d is six lines of `count` floats. The inner four begin at
+ * `from`, `step` bytes apart. The outer two are at the byte offsets `first` and `last` from `from`,
+ * and the next d begins `next` bytes later. `toStep` and `toNext` are the same distances for the
+ * result.
  */
 function combineInput(
   from: usize,
@@ -132,7 +138,10 @@ function combineInput(
   }
 }
 
-/** Computes A' m A, the 4x4 outputs of a tile, and finishes them as `winogradConv` says. */
+/**
+ * Computes A' m A, the 4x4 outputs of a tile. It then adds `bias` and `addend`, applies the ReLU,
+ * and writes 0 wherever `mask` is not positive.
+ */
 export function transformOutput(
   from: usize,
   tile: i32,
@@ -172,7 +181,11 @@ export function transformOutput(
   }
 }
 
-/** Computes A' m `repeats` times. It turns six lines of `count` floats into four. `addend` and `mask` lie like the result. */
+/**
+ * Computes A' m `repeats` times. It turns six lines of `count` floats into four. `step` is the
+ * distance in bytes between lines, and `next` that between repeats. `addend` and `mask` have the
+ * layout of the result.
+ */
 function combineOutput(
   from: usize,
   step: usize,

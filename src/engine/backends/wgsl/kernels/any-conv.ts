@@ -26,12 +26,13 @@ import {
 /**
  * The pixels of a filter gradient are cut into slices until there are this many threads or slices.
  */
-const ENOUGH_THREADS = 2 ** 16
+const TARGET_THREAD_COUNT = 2 ** 16
 const MAX_SLICES = 256
 
 /**
- * Chooses the width of the vectors, and counts the channels in them.
- * @param offsets those of the parameters that are read as vectors
+ * Chooses the width of the WGSL vectors, and gives the numbers of channels in units of such
+ * vectors.
+ * @param offsets the offsets of the parameters that are read as vectors, the weights first
  */
 function describeVectors(shape: ConvShape, ...offsets: number[]) {
   const { channels, outChannels, groups = 1 } = shape
@@ -47,7 +48,10 @@ function describeVectors(shape: ConvShape, ...offsets: number[]) {
     inputWidth,
     type: vectorType(width),
     inputType: vectorType(inputWidth),
-    /** all in vectors: `inputs` and `outputs` are those of a group */
+    /**
+     * Channels and the weights' offset are counted in vectors. `inputs` and `outputs` are the
+     * channels of one group.
+     */
     integers: {
       ...pickSides(shape),
       inChannels: channels / inputWidth,
@@ -123,18 +127,18 @@ store_dx(i, ${width > inputWidth ? 'dot(sum, vec4f(1.0))' : 'sum'}${addend ? ' +
 }
 
 /**
- * Each thread sums the gradient of a vector of weights over a slice of the output pixels, of which
- * it takes at least `chunk`.
+ * Returns the kernels for the gradient of the filters. Each thread sums the gradient of a vector of
+ * weights over a slice of the output pixels, and a second kernel adds up the slices.
  */
 export function anyConvFilterGradient(
   { shape, x, dy, weight }: OperationOf<'conv-filter-gradient'>,
-  chunk: number,
+  minPixelsPerSlice: number,
 ): Kernel[] {
   const { width, type, inputType, integers } = describeVectors(shape, 0)
   const [vectors, pixels] = [weight.size / width, shape.batch * shape.outHeight * shape.outWidth]
   const perSlice = Math.max(
-    chunk,
-    Math.ceil(pixels / Math.min(MAX_SLICES, Math.ceil(ENOUGH_THREADS / vectors))),
+    minPixelsPerSlice,
+    Math.ceil(pixels / Math.min(MAX_SLICES, Math.ceil(TARGET_THREAD_COUNT / vectors))),
   )
   const slices = Math.ceil(pixels / perSlice)
   const partialSums: Kernel = {

@@ -21,10 +21,10 @@ import {
  * Like group normalization, but over the batch, with one set of coefficients for all images.
  * Evaluation uses the running statistics.
  */
-export function batchNorm(operation: OperationOf<'batch-norm'>, chunk: number): Kernel[] {
-  const { shape, epsilon, scale, from, mean, variance, statistics } = operation
+export function batchNorm(operation: OperationOf<'batch-norm'>, chunkSize: number): Kernel[] {
+  const { shape, epsilon, scale, from: statisticsSource, mean, variance, statistics } = operation
   const { batch, channels } = shape
-  if (from === 'running')
+  if (statisticsSource === 'running')
     return [
       {
         name: 'running moments',
@@ -44,9 +44,9 @@ store_statistics(i * 2 + 1, 1.0 / deviation);
 store_coefficients(i, load_state(g.mean + i));
 store_coefficients(g.threads + i, load_parameters(g.scale + i) / deviation);`,
       },
-      normalize(operation, 1),
+      normalize(operation, SET_COUNT),
     ]
-  const chunking = divideIntoChunks(shape, chunk)
+  const chunking = divideIntoChunks(shape, chunkSize)
   const { kernel, begin, end } = describeBatchMoments(operation, chunking)
   return [
     channelMoments(operation, chunking),
@@ -68,23 +68,29 @@ for (var k = 0; k < g.blocks; k++) {
 }
 ${end}`,
     },
-    normalize(operation, 1),
+    normalize(operation, SET_COUNT),
   ]
 }
 
+/** All images of a batch share one set of statistics and coefficients. */
+export const SET_COUNT = 1
+/** The gradient needs four coefficients for each channel (see `normGradient`). */
+export const GRADIENT_COEFFICIENT_COUNT = 4
+
 /**
- * Like the gradient of group normalization, with a = scale mean(dz) and b = scale mean(dz
- * normalized) over batch and positions.
+ * Returns the kernels for the gradient. They are like those of group normalization, but the means
+ * of dz and of dz times the normalized x are over batch and positions. dz is the gradient before
+ * the ReLU.
  */
 export function batchNormGradient(
   operation: OperationOf<'batch-norm-gradient'>,
-  chunk: number,
+  chunkSize: number,
 ): Kernel[] {
   const { shape } = operation
-  const chunking = divideIntoChunks(shape, chunk)
+  const chunking = divideIntoChunks(shape, chunkSize)
   const { kernel, end } = describeBatchProducts(operation, chunking)
   return [
-    channelProducts(operation, chunking, 1, shape.channels),
+    channelProducts(operation, chunking, SET_COUNT, shape.channels),
     {
       ...kernel,
       threads: shape.channels,
@@ -98,20 +104,20 @@ for (var k = 0; k < g.blocks; k++) {
 }
 ${end}`,
     },
-    normGradient(operation, 1, 4),
+    normGradient(operation, SET_COUNT, GRADIENT_COEFFICIENT_COUNT),
   ]
 }
 
 /**
  * Returns the kernel that combines the moments of all chunks for each channel i, except for the
  * loops that compute `mean` and `squares`. These belong between `begin` and `end`, and differ
- * between software and hardware.
+ * between the kernels here and those with workgroup memory.
  */
 export function describeBatchMoments(operation: OperationOf<'batch-norm'>, chunking: Chunking) {
-  const { shape, epsilon, scale, statistics, update, mean, variance } = operation
+  const { shape, epsilon, scale, statistics, update: momentum, mean, variance } = operation
   const { batch, positions, channels } = shape
   const updateRunning = (statistic: string, batchValue: string) =>
-    `store_state(g.${statistic} + i, ${1 - update} * load_state(g.${statistic} + i) + ${update} * ${batchValue});`
+    `store_state(g.${statistic} + i, ${1 - momentum} * load_state(g.${statistic} + i) + ${momentum} * ${batchValue});`
   return {
     kernel: {
       name: 'batch moments',
@@ -120,7 +126,7 @@ export function describeBatchMoments(operation: OperationOf<'batch-norm'>, chunk
         parameters: { memory: 'parameters', type: 'f32' },
         coefficients: { memory: 'coefficients', type: 'f32', writes: true },
         statistics: { memory: statistics, type: 'f32', writes: true },
-        ...(update && { state: { memory: 'state', type: 'f32', writes: true as const } }),
+        ...(momentum && { state: { memory: 'state', type: 'f32', writes: true as const } }),
       },
       integers: {
         blocks: batch * chunking.chunks,
@@ -140,18 +146,20 @@ store_statistics(i * 2, mean);
 store_statistics(i * 2 + 1, inverse);
 store_coefficients(i, mean);
 store_coefficients(g.channels + i, inverse * load_parameters(g.scale + i));
-${update ? `${updateRunning('mean', 'mean')}\n${updateRunning('variance', 'squares / (total - 1.0)')}` : ''}`,
+${momentum ? `${updateRunning('mean', 'mean')}\n${updateRunning('variance', 'squares / (total - 1.0)')}` : ''}`,
   }
 }
 
 /** Returns the same for the gradient. The loops before `end` must compute `sum` and `products`. */
 export function describeBatchProducts(
-  { shape, scale, bias, statistics, from }: OperationOf<'batch-norm-gradient'>,
+  { shape, scale, bias, statistics, from: statisticsSource }: OperationOf<'batch-norm-gradient'>,
   { chunks }: Chunking,
 ) {
   const { batch, positions, channels } = shape
+  // Returns a term of the gradient that flows through the statistics. It is 0 for running
+  // statistics, which are constants.
   const throughStatistics = (term: string) =>
-    from === 'batch' ? `${term} / ${batch * positions}.0` : '0.0'
+    statisticsSource === 'batch' ? `${term} / ${batch * positions}.0` : '0.0'
   return {
     kernel: {
       name: 'batch products',
@@ -163,7 +171,7 @@ export function describeBatchProducts(
         gradient: { memory: 'gradient', type: 'f32', writes: true },
       },
       integers: { blocks: batch * chunks, channels, scale: scale.offset, bias: bias.offset },
-      coefficients: 4 * channels,
+      coefficients: GRADIENT_COEFFICIENT_COUNT * channels,
     } satisfies Partial<Kernel>,
     end: `
 let inverse = load_statistics(i * 2 + 1);

@@ -7,7 +7,7 @@
  * before the ReLU.
  */
 
-import type { ChannelShape, Norm, OperationOf } from '../../../plan/operations.ts'
+import type { ChannelShape, Norm } from '../../../plan/operations.ts'
 import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
 /**
@@ -15,13 +15,14 @@ import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
  * hardswish(x) for EvoNorm.
  */
 export const normalizationNumerator = (
-  { evo }: Pick<Norm, 'evo'>,
+  { evo: isEvoNorm }: Pick<Norm, 'evo'>,
   x: string,
   mean: string,
   type: string,
 ): string =>
-  evo ? `(${x} * clamp(${x} / 6.0 + 0.5, ${type}(0.0), ${type}(1.0)))` : `(${x} - ${mean})`
+  isEvoNorm ? `(${x} * clamp(${x} / 6.0 + 0.5, ${type}(0.0), ${type}(1.0)))` : `(${x} - ${mean})`
 
+/** Returns WGSL for the derivative of hardswish. */
 export const hardswishSlope = (x: string, type: string): string =>
   `select(select(${x} / 3.0 + 0.5, ${type}(1.0), ${x} > ${type}(3.0)), ${type}(), ${x} < ${type}(-3.0))`
 
@@ -33,8 +34,8 @@ export interface Chunking {
   chunks: number
 }
 
-export function divideIntoChunks({ positions }: ChannelShape, chunk: number): Chunking {
-  return { chunk, chunks: Math.ceil(positions / chunk) }
+export function divideIntoChunks({ positions }: ChannelShape, chunkSize: number): Chunking {
+  return { chunk: chunkSize, chunks: Math.ceil(positions / chunkSize) }
 }
 
 /**
@@ -77,7 +78,7 @@ store_partial((block * 2 + 1) * g.channels + c, squares - sum * mean);`,
  * are mean and factor, with one set for each image or for all.
  */
 export function normalize(
-  { shape, bias, relu, evo, x, residual, y }: Norm,
+  { shape, bias, relu, evo: isEvoNorm, x, residual, y }: Norm,
   setCount: number,
 ): Kernel {
   const { positions, channels } = shape
@@ -105,7 +106,7 @@ export function normalize(
     body: `
 let c = i % g.channels;
 let own = i * ${width} / g.perSet * 2 * g.channels;
-let z = ${normalizationNumerator({ evo }, 'load_x(i)', 'load_coefficients(own + c)', type)} * load_coefficients(own + g.channels + c) + ${type}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
+let z = ${normalizationNumerator({ evo: isEvoNorm }, 'load_x(i)', 'load_coefficients(own + c)', type)} * load_coefficients(own + g.channels + c) + ${type}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
 store_y(i, ${relu ? `max(z, ${type}())` : 'z'});`,
   }
 }
@@ -118,13 +119,13 @@ export function channelProducts(
   {
     shape,
     relu,
-    evo,
+    evo: isEvoNorm,
     x,
     y,
     statistics,
     dy,
     dz,
-  }: Norm & { dy: OperationOf<'add'>['a']; dz: OperationOf<'add'>['a'] },
+  }: Norm & { dy: Norm['x']; dz: Norm['x'] },
   { chunk, chunks }: Chunking,
   setCount: number,
   groups: number,
@@ -168,7 +169,7 @@ for (var p = start; p < min(start + g.chunk, g.positions); p++) {
   let at = (n * g.positions + p) * g.channels + c;
   ${relu ? `let d = select(${type}(), load_dy(at), load_y(at) > ${type}());\n  store_dz(at, d);` : 'let d = load_dy(at);'}
   sum = sum + d;
-  products = products + d * ${normalizationNumerator({ evo }, 'load_x(at)', 'mean', type)};
+  products = products + d * ${normalizationNumerator({ evo: isEvoNorm }, 'load_x(at)', 'mean', type)};
 }
 store_partial(block * 2 * g.channels + c, sum);
 store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
@@ -180,7 +181,7 @@ store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
  * coefficients [sets, stride, channels] begin with A, B, D and mean.
  */
 export function normGradient(
-  { shape, evo, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] },
+  { shape, evo: isEvoNorm, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] },
   setCount: number,
   stride: number,
 ): Kernel {
@@ -203,6 +204,6 @@ export function normGradient(
     threads: x.size / width,
     body: `
 let at = i * ${width} / g.perSet * g.stride * g.channels + i % g.channels;
-store_dx(i, load_dz(i)${evo ? ` * ${hardswishSlope('load_x(i)', type)}` : ''} * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
+store_dx(i, load_dz(i)${isEvoNorm ? ` * ${hardswishSlope('load_x(i)', type)}` : ''} * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
   }
 }

@@ -35,6 +35,8 @@ export function conv(
   preferredTile: ConvTile,
 ): Kernel {
   const { channels, outChannels, kernel, stride, pad, outWidth } = shape
+  // These are the vector widths along the channels that are summed over, and along those of the
+  // result.
   const reductionLanes = preferredTile.loadWidth === 1 ? 1 : chooseVectorWidth(channels)
   const outputLanes = chooseVectorWidth(outChannels, weight.offset, bias?.offset ?? 0)
   const tile = chooseTile(outWidth, outChannels, outputLanes, preferredTile, 1)
@@ -178,26 +180,32 @@ ${storePixels(tile, 'g.width', store)}`,
   }
 }
 
-function listIntegers(shape: ConvShape, weight: number, strips: number): Record<string, number> {
+function listIntegers(
+  shape: ConvShape,
+  weightOffset: number,
+  strips: number,
+): Record<string, number> {
   const { height, width, channels, outHeight, outWidth, outChannels } = shape
-  return { height, width, channels, outHeight, outWidth, outChannels, weight, strips }
+  return { height, width, channels, outHeight, outWidth, outChannels, weight: weightOffset, strips }
 }
 
 /**
- * Prefers a number of pixels that divides the row, unless that would halve the tile. It is a
- * multiple of `multiple`.
+ * Chooses a thread's tile. Its number of pixels is a multiple of `pixelMultiple`, and divides the
+ * row unless that would more than halve the tile.
  */
 function chooseTile(
   width: number,
   channels: number,
   outputLanes: 1 | 4,
   preferredTile: ConvTile,
-  multiple: number,
+  pixelMultiple: number,
 ): KernelTile {
   const maxPixels = Math.min(preferredTile.pixels, width)
-  const evenPixels = findLargestDivisor(width, maxPixels, multiple)
+  const dividingPixels = findLargestDivisor(width, maxPixels, pixelMultiple)
   const pixels =
-    evenPixels * 2 >= maxPixels ? evenPixels : Math.ceil(maxPixels / multiple) * multiple
+    dividingPixels * 2 >= maxPixels
+      ? dividingPixels
+      : Math.ceil(maxPixels / pixelMultiple) * pixelMultiple
   return {
     pixels,
     channels: findLargestDivisor(channels, preferredTile.channels, outputLanes),
@@ -206,8 +214,8 @@ function chooseTile(
 }
 
 /**
- * Computes the `block` of channels, the `strip` of a row, the row (whose name is `y`) and the image
- * `n` of invocation i.
+ * Returns WGSL that computes, for thread i, its `block` of channels, its `strip` of a row, its row
+ * (in the variable `rowName`) and its image `n`.
  */
 const locateThread = (tile: KernelTile, channels: string, rowName: string, height: string) => `
 let blocks = ${channels} / ${tile.channels};
@@ -236,10 +244,10 @@ function loadColumns(
   columns: number,
   needsGuard: (column: number) => boolean,
   buffer: string,
-  perPixel: string,
+  vectorsPerPixel: string,
 ): string {
   return repeatLines(columns, (column) => {
-    const load = `load_${buffer}((line + from${column}) * (${perPixel}) + c)`
+    const load = `load_${buffer}((line + from${column}) * (${vectorsPerPixel}) + c)`
     return `let v${column} = ${needsGuard(column) ? `inside${column} * ${load}` : load};`
   })
 }

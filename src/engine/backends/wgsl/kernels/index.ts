@@ -61,7 +61,7 @@ type KernelGenerator<K extends Operation['op']> = (
 ) => Kernel[]
 
 /** Tiled kernels keep a row of the window in registers, which is too much for larger ones. */
-const isTiled = (shape: ConvShape) => isPlainConv(shape) && shape.kernel <= 5
+const canUseTiledKernel = (shape: ConvShape) => isPlainConv(shape) && shape.kernel <= 5
 
 /**
  * The kernels of every operation in which each thread works alone. Software adapters get only
@@ -70,17 +70,17 @@ const isTiled = (shape: ConvShape) => isPlainConv(shape) && shape.kernel <= 5
 const plainGenerators: { [K in Operation['op']]: KernelGenerator<K> } = {
   images: (operation) => [images(operation)],
   conv: (operation, tiles) => [
-    isTiled(operation.shape) ? conv(operation, tiles.conv) : anyConv(operation),
+    canUseTiledKernel(operation.shape) ? conv(operation, tiles.conv) : anyConv(operation),
   ],
   whiten: (operation) => [whiten(operation)],
   'conv-input-gradient': (operation, tiles) => [
-    isTiled(operation.shape)
+    canUseTiledKernel(operation.shape)
       ? convInputGradient(operation, tiles.inputGradient)
       : anyConvInputGradient(operation),
   ],
   'conv-filter-gradient'(operation, tiles) {
     const { shape, dy, bias } = operation
-    const weightKernels = isTiled(shape)
+    const weightKernels = canUseTiledKernel(shape)
       ? convFilterGradient(operation, tiles.filterGradient)
       : anyConvFilterGradient(operation, tiles.chunk)
     return [...weightKernels, ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
@@ -138,7 +138,7 @@ const workgroupGenerators: {
   'conv-input-gradient': (operation, tiles) => workgroups.convInputGradient(operation, tiles),
   'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
-    if (!isTiled(shape)) return null
+    if (!canUseTiledKernel(shape)) return null
     const needsSeparateBiasSum = bias && !canSumBias(shape)
     return [
       workgroupFilterGradient(operation, tiles.filterGradient, slices),
@@ -165,6 +165,7 @@ function fusePair(
   const canFuseNormalization =
     tiles.fusesNormalization && getParameterSource(first) === 'parameters'
   if (first.op === 'conv' && second.op === 'group-norm' && canFuseNormalization) {
+    // The convolution's output is only stored if a later operation reads it.
     const keepsX = operations
       .slice(operations.indexOf(second) + 1)
       .some((later) => listRegions(later).includes(first.y))
@@ -187,9 +188,9 @@ export interface PlannedKernel {
 }
 
 /**
- * Returns the dispatches of these operations in order, and the slices of gradients that the last
- * dispatch adds up.
- * @param lossScale as in float16-storage.ts
+ * Returns the dispatches of these operations in order, as `work`, and the slices: partial sums of
+ * gradients, which the last dispatch adds up.
+ * @param lossScale the factor that keeps float16 gradients in range (float16-storage.ts)
  */
 export function generateKernels(
   operations: Operation[],
@@ -212,27 +213,29 @@ export function generateKernels(
       (plainGenerators[op] as KernelGenerator<typeof op>)(operation as never, tiles, slices)
     ).map((kernel) => fuseRelu(kernel, operation))
   }
-  const work = pairFusableOperations(operations).flatMap(([first, second]): PlannedKernel[] => {
-    const fusedKernels =
-      second && canUseWorkgroups(first, second)
-        ? fusePair(first, second, operations, tiles, slices)
-        : null
-    if (fusedKernels) return fusedKernels.map((kernel) => ({ kernel, operation: first }))
-    return [first, second].flatMap((operation) =>
-      operation ? generateForOperation(operation).map((kernel) => ({ kernel, operation })) : [],
-    )
-  })
+  const plannedKernels = pairFusableOperations(operations).flatMap(
+    ([first, second]): PlannedKernel[] => {
+      const fusedKernels =
+        second && canUseWorkgroups(first, second)
+          ? fusePair(first, second, operations, tiles, slices)
+          : null
+      if (fusedKernels) return fusedKernels.map((kernel) => ({ kernel, operation: first }))
+      return [first, second].flatMap((operation) =>
+        operation ? generateForOperation(operation).map((kernel) => ({ kernel, operation })) : [],
+      )
+    },
+  )
   // The kernels of `fold-gradient` read the finished gradient. So they come after the final sum,
   // which has also removed the loss scale.
   const needsFinishedGradient = ({ operation }: PlannedKernel) => operation?.op === 'fold-gradient'
-  const scaledWork = [
-    ...work.filter((planned) => !needsFinishedGradient(planned)),
+  const scaledKernels = [
+    ...plannedKernels.filter((planned) => !needsFinishedGradient(planned)),
     ...slices.generateFinalSum().map((kernel) => ({ kernel, operation: null })),
   ].map(({ kernel, operation }) => ({
     kernel: scaleLoss(bindParameterSource(kernel, operation), operation, lossScale),
     operation,
   }))
-  return { work: [...scaledWork, ...work.filter(needsFinishedGradient)], slices }
+  return { work: [...scaledKernels, ...plannedKernels.filter(needsFinishedGradient)], slices }
 }
 
 /** Gives the kernel of a frozen or folded layer its vector in place of the parameters. */

@@ -10,7 +10,7 @@ import { NEWTON_SCHULZ } from '../../../base/orthogonal.ts'
 import type { Entries, GpuMath, Matrix, Sampling, Vector } from '../../../base/vector.ts'
 import type { BufferPosition } from '../commands.ts'
 import type { VectorKernels } from './kernels.ts'
-import { DIGIT_BITS, DIGITS, FOLD_WIDTH, TILE } from './shaders.ts'
+import { DIGIT_BITS, DIGIT_VALUE_COUNT, FOLD_WIDTH, TILE } from './shaders.ts'
 
 /**
  * The most multiply-adds of matrix products in one dispatch, so that `Commands` can keep
@@ -18,8 +18,8 @@ import { DIGIT_BITS, DIGITS, FOLD_WIDTH, TILE } from './shaders.ts'
  */
 const MAX_MULTIPLY_ADDS = 2e9
 /**
- * Each thread counts the digits of this many values, and only then adds to the counts that all
- * share.
+ * In the radix selection for top-k, each thread counts the digits of this many values, and only
+ * then adds to the counts that all threads share.
  */
 const VALUES_PER_THREAD = 64
 
@@ -154,7 +154,7 @@ export class BufferMath implements GpuMath {
     const { kernels, buffer, size } = this
     // The state has the threshold's bits so far, the number of magnitudes above them, and a count
     // for each value of the next digit.
-    const selectionState = kernels.getScratch('threshold', 2 + DIGITS)
+    const selectionState = kernels.getScratch('threshold', 2 + DIGIT_VALUE_COUNT)
     kernels.commands.clear(selectionState)
     for (let shift = 32 - DIGIT_BITS; shift >= 0; shift -= DIGIT_BITS) {
       kernels.run(
@@ -179,11 +179,11 @@ export class BufferMath implements GpuMath {
   async findEntriesReaching(threshold: GPUBuffer, maxCount: number): Promise<Entries | null> {
     const { kernels } = this
     // The shader writes the number of entries, and then pairs of position and value in any order.
-    const words = 1 + 2 * maxCount
-    const out = kernels.getScratch('result', words)
+    const wordCount = 1 + 2 * maxCount
+    const out = kernels.getScratch('result', wordCount)
     kernels.commands.clear(out)
     kernels.run('reaching', [out, this.buffer, threshold], this.size, { count: maxCount })
-    const entries = new Uint32Array(await kernels.commands.read({ buffer: out }, words * 4))
+    const entries = new Uint32Array(await kernels.commands.read({ buffer: out }, wordCount * 4))
     const [count] = entries
     if (count > maxCount) return null
     const asFloats = new Float32Array(entries.buffer)
@@ -200,12 +200,12 @@ export class BufferMath implements GpuMath {
 
   async quantize(kind: 'byte' | 'sign'): Promise<Message> {
     const { kernels, buffer, size } = this
-    const bytes = kind === 'byte' ? size : Math.ceil(size / 8)
-    const words = Math.ceil(bytes / 4)
-    const [out, totals] = [kernels.getScratch('result', words), this.computeStatistics()]
-    kernels.run(kind, kind === 'byte' ? [out, buffer, totals] : [out, buffer], words, { size })
+    const byteCount = kind === 'byte' ? size : Math.ceil(size / 8)
+    const wordCount = Math.ceil(byteCount / 4)
+    const [out, totals] = [kernels.getScratch('result', wordCount), this.computeStatistics()]
+    kernels.run(kind, kind === 'byte' ? [out, buffer, totals] : [out, buffer], wordCount, { size })
     const [codes, statistics] = await Promise.all([
-      kernels.commands.read({ buffer: out }, bytes),
+      kernels.commands.read({ buffer: out }, byteCount),
       kernels.commands.read({ buffer: totals }, 4 * STATISTICS_FLOATS),
     ])
     const [_squareSum, magnitudeSum, maxMagnitude, isNotFinite] = new Float32Array(statistics)

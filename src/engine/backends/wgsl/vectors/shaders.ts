@@ -10,8 +10,9 @@ import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
 import { repeatLines, WORKGROUP_SIZE } from '../kernel.ts'
 
 /**
- * The uniform block. `first` is the first thread; `words` and `values` say where the dispatch's own
- * data begins in `uploads`.
+ * The integers of the uniform block. `first` is the first thread. `words` and `values` are the
+ * offsets of the dispatch's tables of integers and of floats in the buffer `uploads`. Each shader
+ * gives the other fields its own meaning.
  */
 export const INTEGERS = [
   'threads',
@@ -36,7 +37,7 @@ export const FOLD_WIDTH = 32
 export const TILE = 4
 /** Radix selection finds this many bits of the threshold in each pass. */
 export const DIGIT_BITS = 4
-export const DIGITS = 1 << DIGIT_BITS
+export const DIGIT_VALUE_COUNT = 1 << DIGIT_BITS
 
 /** @param buffers element types by name, in binding order. Only the first buffer is written. */
 const defineShader = (buffers: Record<string, string>, body: string) => ({
@@ -68,11 +69,15 @@ for (var end = g.count; end - row > 1u;) {
 ${repeatLines(names.length, (k) => `let ${names[k]} = uploads[g.words + row * ${names.length}u + ${k}u];`)}`
 
 /** Metal's fast math assumes that no float is NaN or infinite, so only the bits can tell. */
-const INFINITY = '0x7f800000u'
+const INFINITY_BITS = '0x7f800000u'
 /** The bits of a magnitude, which are ordered as magnitudes are. NaN counts as zero. */
 const magnitudeKey = (bits: string) =>
-  `select(${bits} & 0x7fffffffu, 0u, (${bits} & 0x7fffffffu) > ${INFINITY})`
-const normIfFinite = `if (totals[0].w != 0u || totals[0].x >= ${INFINITY}) { return; }
+  `select(${bits} & 0x7fffffffu, 0u, (${bits} & 0x7fffffffu) > ${INFINITY_BITS})`
+/**
+ * WGSL that declares the vector's `norm` from the result of `statistics`, or ends the thread if the
+ * norm is not finite.
+ */
+const DECLARE_NORM_OR_RETURN = `if (totals[0].w != 0u || totals[0].x >= ${INFINITY_BITS}) { return; }
 let norm = sqrt(bitcast<f32>(totals[0].x));`
 const buildTileVector = (value: (k: number) => string) =>
   `vec4f(${Array.from({ length: TILE }, (_, k) => value(k)).join(', ')})`
@@ -105,7 +110,9 @@ export const vectorShaders = {
   sample: defineShader({ out: 'f32', v: 'f32' }, 'out[i] = v[(g.start + i * g.stride) % g.size];'),
 
   /**
-   * Writes `g.count` sketches (base/sketch.ts), each of some of the rows. `g.shift` is the seed.
+   * Writes `g.count` partial sketches (random projections, see base/sketch.ts). The vector is cut
+   * into rows of SKETCH_SIZE values, and each partial sketch covers some of the rows. `g.shift` is
+   * the seed.
    */
   sketchRows: defineShader(
     { out: 'vec4f', v: 'vec4f' },
@@ -138,7 +145,7 @@ var all = vec4f();
 for (var k = i % ${FOLD_WIDTH * FOLD_WIDTH}u; k < uploads[at + 1u]; k += ${FOLD_WIDTH * FOLD_WIDTH}u) {
   let bits = v[uploads[at] + k] & 0x7fffffffu;
   let x = bitcast<f32>(bits);
-  all = vec4f(all.xy + vec2f(x * x, x), max(all.zw, vec2f(x, f32(bits >= ${INFINITY}))));
+  all = vec4f(all.xy + vec2f(x * x, x), max(all.zw, vec2f(x, f32(bits >= ${INFINITY_BITS}))));
 }
 out[i] = all;`,
   ),
@@ -153,11 +160,11 @@ out[i] = all;`,
   ),
   clip: defineShader(
     { v: 'vec4f', totals: 'vec4u' },
-    `${normIfFinite}\nif (norm > g.a) { v[i] = g.a / norm * v[i]; }`,
+    `${DECLARE_NORM_OR_RETURN}\nif (norm > g.a) { v[i] = g.a / norm * v[i]; }`,
   ),
   addClipped: defineShader(
     { v: 'vec4f', w: 'vec4f', totals: 'vec4u' },
-    `${normIfFinite}\nv[i] = v[i] + g.a / max(norm, g.a) * w[i];`,
+    `${DECLARE_NORM_OR_RETURN}\nv[i] = v[i] + g.a / max(norm, g.a) * w[i];`,
   ),
   normalize: defineShader(
     { v: 'f32', totals: 'vec4f', uploads: 'u32' },
@@ -194,20 +201,20 @@ for (var c = 0u; c < min(${TILE}u, m - columns.x); c++) {
   countDigits: defineShader(
     { found: 'atomic<u32>', v: 'u32' },
     `let known = atomicLoad(&found[0]) >> g.shift;
-var counts = array<u32, ${DIGITS}>();
+var counts = array<u32, ${DIGIT_VALUE_COUNT}>();
 for (var k = i; k < g.count; k += g.threads) {
   let bits = v[(g.start + k * g.stride) % g.size];
   let digit = (${magnitudeKey('bits')} >> g.shift) ^ known;
-  if (digit < ${DIGITS}u) { counts[digit]++; }
+  if (digit < ${DIGIT_VALUE_COUNT}u) { counts[digit]++; }
 }
-for (var digit = 0u; digit < ${DIGITS}u; digit++) { if (counts[digit] > 0u) { atomicAdd(&found[2u + digit], counts[digit]); } }`,
+for (var digit = 0u; digit < ${DIGIT_VALUE_COUNT}u; digit++) { if (counts[digit] > 0u) { atomicAdd(&found[2u + digit], counts[digit]); } }`,
   ),
   chooseDigit: defineShader(
     { found: 'u32' },
-    `var digit = ${DIGITS - 1}u;
+    `var digit = ${DIGIT_VALUE_COUNT - 1}u;
 for (; digit > 0u && found[1] + found[2u + digit] < g.rank; digit--) { found[1] += found[2u + digit]; }
 found[0] |= digit << g.shift;
-for (var k = 0u; k < ${DIGITS}u; k++) { found[2u + k] = 0u; }`,
+for (var k = 0u; k < ${DIGIT_VALUE_COUNT}u; k++) { found[2u + k] = 0u; }`,
   ),
   /**
    * Writes the number of entries that reach the threshold, followed by pairs of position and value
@@ -245,7 +252,7 @@ for (var iteration = 0u; g.count == 2u && iteration < ${LLOYD_ITERATIONS}u; iter
   levels = vec2f(max(0.0, sum - upper.x) / (size - upper.y), upper.x / upper.y);
 }
 let halves = bitcast<vec2u>(levels) >> vec2u(16u);
-out[i] = select(select(halves.x | (halves.y << 16u), largest, g.count > 2u), 0x7fc07fc0u, largest >= ${INFINITY});
+out[i] = select(select(halves.x | (halves.y << 16u), largest, g.count > 2u), 0x7fc07fc0u, largest >= ${INFINITY_BITS});
 let each = 32u / g.count;
 for (var k = first; k < end; k += each) {
   var word = 0u;

@@ -66,27 +66,27 @@ export class GpuVector implements Vector {
 
   async codes(bits: QuantizedBits): Promise<Uint8Array> {
     const { kernels, size } = this
-    const groups = Math.ceil(size / CODE_GROUP_SIZE)
-    const bytes = 4 * groups + Math.ceil((size * bits) / 8)
+    const groupCount = Math.ceil(size / CODE_GROUP_SIZE)
+    const bytes = 4 * groupCount + Math.ceil((size * bits) / 8)
     const out = kernels.getScratch('result', Math.ceil(bytes / 4))
     /**
      * All shaders share the same argument names: here `count` is the bits per value, `start` the
      * word at which the codes begin, and `b` the largest code.
      */
-    kernels.run('quantize', [out, this.buffer], groups, {
+    kernels.run('quantize', [out, this.buffer], groupCount, {
       size,
       count: bits,
-      start: groups,
+      start: groupCount,
       b: largestCode(bits),
     })
     const packed = await kernels.commands.read({ buffer: out }, bytes)
     if (bits > 1) return new Uint8Array(packed)
     // The shader gives each header a whole word, but with 1 bit per value, the wire format has only
     // half a word for it. So the headers are moved together, to end where the codes begin.
-    const headerHalves = new Uint16Array(packed, 0, 2 * groups)
-    for (let group = groups - 1; group >= 0; group--)
-      headerHalves[groups + group] = headerHalves[2 * group]
-    return new Uint8Array(packed, 2 * groups)
+    const headerHalves = new Uint16Array(packed, 0, 2 * groupCount)
+    for (let group = groupCount - 1; group >= 0; group--)
+      headerHalves[groupCount + group] = headerHalves[2 * group]
+    return new Uint8Array(packed, 2 * groupCount)
   }
 
   zeroAt(m: Message): this {
@@ -124,14 +124,17 @@ export class GpuVector implements Vector {
 
   sketchInto(out: Vector, start: number, seed: number): void {
     const { kernels, size } = this
-    const count = Math.ceil(Math.sqrt(size / SKETCH_SIZE))
-    const parts = kernels.getScratch('sketches', count * SKETCH_SIZE)
-    kernels.run('sketchRows', [parts, this.buffer], (count * SKETCH_SIZE) / 4, {
+    const partialSketchCount = Math.ceil(Math.sqrt(size / SKETCH_SIZE))
+    const parts = kernels.getScratch('sketches', partialSketchCount * SKETCH_SIZE)
+    kernels.run('sketchRows', [parts, this.buffer], (partialSketchCount * SKETCH_SIZE) / 4, {
       size,
-      count,
+      count: partialSketchCount,
       shift: seed,
     })
-    kernels.run('addSketches', [(out as GpuVector).buffer, parts], SKETCH_SIZE, { start, count })
+    kernels.run('addSketches', [(out as GpuVector).buffer, parts], SKETCH_SIZE, {
+      start,
+      count: partialSketchCount,
+    })
   }
 
   findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null> {

@@ -1,5 +1,5 @@
 /*
- * WGSL for BatchNorm on hardware (../../kernel.ts explains the names in shaders). As in
+ * WGSL for BatchNorm on real GPUs (../../kernel.ts explains the names in shaders). As in
  * ../batch-norm.ts, threads first sum chunks of positions, but a whole workgroup then combines the
  * chunks of one channel.
  */
@@ -7,7 +7,12 @@
 import type { OperationOf } from '../../../../plan/operations.ts'
 import type { Kernel } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
-import { describeBatchMoments, describeBatchProducts } from '../batch-norm.ts'
+import {
+  describeBatchMoments,
+  describeBatchProducts,
+  GRADIENT_COEFFICIENT_COUNT,
+  SET_COUNT,
+} from '../batch-norm.ts'
 import {
   channelMoments,
   channelProducts,
@@ -21,12 +26,13 @@ import { describeWorkgroupSums } from './reduce.ts'
 const CHUNK_SIZE = 16
 
 /**
- * Does the same as the kernels for software (../batch-norm.ts), but a workgroup combines the
- * moments of all chunks of a channel. Returns null for running statistics.
+ * Does the same as the kernels for software-emulated GPUs (../batch-norm.ts), but a workgroup
+ * combines the moments of all chunks of a channel. Its threads are called lanes. Returns null if
+ * the layer normalizes with its running statistics.
  */
 export function batchNorm(operation: OperationOf<'batch-norm'>, tiles: Tiles): Kernel[] | null {
-  const { shape, from } = operation
-  if (from === 'running') return null
+  const { shape, from: statisticsSource } = operation
+  if (statisticsSource === 'running') return null
   const chunking = divideIntoChunks(shape, CHUNK_SIZE)
   const { kernel, begin, end } = describeBatchMoments(operation, chunking)
   const { lanes } = tiles
@@ -57,7 +63,7 @@ ${sumOverWorkgroup('squares', 'part')}
 if (lane == 0) {${end}
 }`,
     },
-    normalize(operation, 1),
+    normalize(operation, SET_COUNT),
   ]
 }
 
@@ -71,7 +77,7 @@ export function batchNormGradient(
   const { lanes } = tiles
   const { workgroup, sumOverWorkgroup } = describeWorkgroupSums(['sum', 'products'], lanes, tiles)
   return [
-    channelProducts(operation, chunking, 1, shape.channels),
+    channelProducts(operation, chunking, SET_COUNT, shape.channels),
     {
       ...kernel,
       threads: shape.channels * lanes,
@@ -88,6 +94,6 @@ ${sumOverWorkgroup('products', 'part.y')}
 if (lane == 0) {${end}
 }`,
     },
-    normGradient(operation, 1, 4),
+    normGradient(operation, SET_COUNT, GRADIENT_COEFFICIENT_COUNT),
   ]
 }

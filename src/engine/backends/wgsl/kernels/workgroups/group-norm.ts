@@ -16,20 +16,21 @@ import type { GradientSlices } from './slices.ts'
 
 const MIN_LANES = 64
 /** number of vectors of each input that a lane keeps in registers */
-const MAX_HELD = 16
+const MAX_HELD_VECTORS = 16
 
 /**
  * How a workgroup divides one group of one image: each lane has the same channels of evenly spaced
  * positions.
  */
 interface LaneLayout {
+  /** The number of floats in a vector. */
   width: 1 | 4
   /** number of vectors of this width in a position */
   vectors: number
   lanes: number
   /** The number of vectors that each lane holds in registers. */
   held: number
-  /** the lane's first position, and the distance to the next */
+  /** WGSL for the lane's first position. `positionStride` is the distance to its next one. */
   first: string
   positionStride: number
   /** the convolution that computes the lanes' values, if they are not loaded */
@@ -47,14 +48,14 @@ function chooseLaneLayout(
   const vectors = channels / groups / width
   if (REDUCING_LANES % vectors !== 0) return null
   if (conv) {
-    const source =
+    const fusedImageConv =
       width === 4 ? convolveImage(conv, vectors, conv.direction === 1 ? 'x' : 'd', maxLanes) : null
-    return source && { width, vectors, ...source, source }
+    return fusedImageConv && { width, vectors, ...fusedImageConv, source: fusedImageConv }
   }
   const vectorCount = positions * vectors
   const lanes = Math.max(MIN_LANES, findLargestDivisor(vectorCount, maxLanes, MIN_LANES))
   const held = Math.ceil(vectorCount / lanes)
-  return held <= MAX_HELD
+  return held <= MAX_HELD_VECTORS
     ? { width, vectors, lanes, held, first: `lane / ${vectors}`, positionStride: lanes / vectors }
     : null
 }
@@ -123,7 +124,7 @@ export function groupNorm(
   if (!layout) return null
   const { type, forEachHeld, groupSize, threads, integers, numerator, heldIndex, prologue } =
     generateSharedCode(operation, groups, layout)
-  const { width, held, lanes, source } = layout
+  const { width, held, lanes, source: fusedImageConv } = layout
   const { workgroup, sumOverWorkgroup } = describeWorkgroupSums(['sum', 'deviations'], lanes, tiles)
   const sumComponents = (value: string) => (width === 4 ? `dot(${value}, vec4f(1.0))` : value)
   // The gradient needs to know which values have passed the ReLU. A mask with one bit for each
@@ -131,14 +132,14 @@ export function groupNorm(
   const reluMaskOffset =
     fusedConv?.keepsX && relu && residual ? fusedConv.slices.reserveReluMask(y, threads * 4) : null
   // In the shaders, `g.note` is where that mask begins in the buffer `slices`.
-  const loadValues = source
-    ? source.body
+  const loadValues = fusedImageConv
+    ? fusedImageConv.body
     : `${repeatLines(held, (k) => `var x${k} = ${type}();`)}\n${forEachHeld((k) => `x${k} = load_x(${heldIndex(k)});`)}`
   return [
     {
       name: conv ? 'conv, group norm' : 'group norm',
       buffers: {
-        ...(source ? source.buffers : { x: { memory: x, type } }),
+        ...(fusedImageConv ? fusedImageConv.buffers : { x: { memory: x, type } }),
         ...(fusedConv?.keepsX && { x: { memory: x, type, writes: true } }),
         parameters: { memory: 'parameters', type: 'f32' },
         ...(residual && { residual: { memory: residual, type } }),
@@ -150,12 +151,12 @@ export function groupNorm(
       },
       integers: {
         ...integers,
-        ...source?.integers,
+        ...fusedImageConv?.integers,
         ...(reluMaskOffset !== null && { note: reluMaskOffset / 4 }),
       },
       threads,
-      workgroup: { ...workgroup, shared: { ...source?.shared, ...workgroup.shared } },
-      ...(source && { loops: source.loops, flops: source.flops }),
+      workgroup: { ...workgroup, shared: { ...fusedImageConv?.shared, ...workgroup.shared } },
+      ...(fusedImageConv && { loops: fusedImageConv.loops, flops: fusedImageConv.flops }),
       body: `${prologue}
 ${loadValues}
 ${fusedConv?.keepsX ? forEachHeld((k) => `store_x(${heldIndex(k)}, x${k});`) : ''}
@@ -183,8 +184,9 @@ ${reluMaskOffset === null ? '' : `store_slices(g.note + group * ${lanes} + lane,
 }
 
 /**
- * Does the same as the kernels for software (../group-norm.ts), but reads each value only once. The
- * sums of each channel in an image become slices of the gradients of scale and bias.
+ * Does the same as the kernels for software adapters (../group-norm.ts), but reads each value only
+ * once. The sums of each channel in an image become slices of the gradients of scale and bias:
+ * partial sums that the step's last dispatch adds up.
  * @param conv the convolution whose input gradient is dy, if the workgroup should compute that too
  */
 export function groupNormGradient(
@@ -206,7 +208,7 @@ export function groupNormGradient(
   if (conv && relu && residual && reluMaskOffset === null) return null
   const { type, forEachHeld, groupSize, threads, integers, numerator, heldIndex, prologue } =
     generateSharedCode(operation, groups, layout)
-  const { width, vectors, lanes, held, source } = layout
+  const { width, vectors, lanes, held, source: fusedImageConv } = layout
   const addend = conv?.addend
   const [scaleSlices, biasSlices] = [
     slices.reserve(scale, shape.batch),
@@ -223,19 +225,21 @@ export function groupNormGradient(
   // and load x again. Adding `g.zero` to the index keeps compilers from reusing the first load.
   const reloadsX = !tiles.fusesNormalization
   const incomingGradient = (k: number) =>
-    source ? `d${k}${addend ? ` + load_addend(${heldIndex(k)})` : ''}` : `load_dy(${heldIndex(k)})`
+    fusedImageConv
+      ? `d${k}${addend ? ` + load_addend(${heldIndex(k)})` : ''}`
+      : `load_dy(${heldIndex(k)})`
   return [
     {
       name: conv ? 'conv input gradient, group norm gradient' : 'group norm gradient',
       buffers: {
-        ...(source ? source.buffers : { dy: { memory: dy, type } }),
+        ...(fusedImageConv ? fusedImageConv.buffers : { dy: { memory: dy, type } }),
         ...(addend && { addend: { memory: addend, type } }),
         x: { memory: x, type },
         parameters: { memory: 'parameters', type: 'f32' },
         statistics: { memory: statistics, type: 'f32' },
         ...(relu &&
           residual && {
-            ...(!source && { y: { memory: y, type } }),
+            ...(!fusedImageConv && { y: { memory: y, type } }),
             dz: { memory: dz, type, writes: true as const },
           }),
         dx: { memory: dx, type, writes: true },
@@ -248,7 +252,7 @@ export function groupNormGradient(
       },
       integers: {
         ...integers,
-        ...source?.integers,
+        ...fusedImageConv?.integers,
         scales: scaleSlices.start / width,
         biases: biasSlices.start / width,
         stride: scaleSlices.stride / width,
@@ -259,14 +263,14 @@ export function groupNormGradient(
       workgroup: {
         size: lanes,
         shared: {
-          ...source?.shared,
+          ...fusedImageConv?.shared,
           kept: arrayType(type, lanes),
           weighted: arrayType('vec2f', REDUCING_LANES),
         },
       },
-      ...(source && { loops: source.loops, flops: source.flops }),
+      ...(fusedImageConv && { loops: fusedImageConv.loops, flops: fusedImageConv.flops }),
       body: `${prologue}
-${source ? source.body : repeatLines(held, (k) => `var d${k} = ${type}();`)}
+${fusedImageConv ? fusedImageConv.body : repeatLines(held, (k) => `var d${k} = ${type}();`)}
 ${repeatLines(held, (k) => `var x${k} = ${type}();`)}
 let mean = load_statistics(group * 2);
 let inverse = load_statistics(group * 2 + 1);

@@ -32,7 +32,7 @@ export interface ImageConv {
   input: Region
   /** offset in the parameter vector */
   weight: number
-  /** as in conv.ts: 1, or -1 for the gradient of the input */
+  /** 1 for the convolution itself, and -1 for the gradient of its input, as in conv.ts. */
   direction: 1 | -1
 }
 
@@ -45,7 +45,7 @@ export interface ImageConv {
  * @returns null for shapes that cannot be divided evenly, or are too large
  */
 export function convolveImage(
-  { shape, input, weight, direction }: ImageConv,
+  { shape, input, weight: weightOffset, direction }: ImageConv,
   vectors: number,
   resultName: string,
   maxLanes: number,
@@ -88,7 +88,10 @@ export function convolveImage(
   /** number of rows of the input for each band of the result */
   const bandRows = direction === 1 ? PIXELS_PER_LANE * stride : PIXELS_PER_LANE / stride
   const cells = (height / bandRows) * paddedWidth
-  const [pixels, weights] = [height * width, kernel * kernel * chunkChannels * vectors]
+  const [pixelCount, weightVectorCount] = [
+    height * width,
+    kernel * kernel * chunkChannels * vectors,
+  ]
 
   /**
    * the products of one column of the kernel, each with the row of the input that it takes, counted
@@ -137,6 +140,8 @@ let pixelTo${j} = vec2i(${row} % ${bandRows}, ${row} / ${bandRows} * ${paddedWid
    * input.
    */
   const declareWeight = (j: number, index: string) => {
+    // `inner` is the channel that is summed over, and `outer` the first of four channels of the
+    // result.
     const [tap, inner, outer] = [
       `${index} / ${chunkChannels * vectors}`,
       `${index} / ${vectors} % ${chunkChannels}`,
@@ -151,8 +156,8 @@ let weightTo${j} = vec2i(${tap} / ${kernel} * ${chunkChannels} + ${inner}, ${tap
     direction === 1 ? [shape.outChannels, 1] : [1, shape.outChannels]
   const prefetch = (chunk: string) => `{
 let chunk = ${chunk};
-${distributeOverLanes(pixels, (j) => `a${j} = load_input(pixel${j} + chunk);`)}
-${distributeOverLanes(weights, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `load_parameters(weight${j} + chunk * ${chunkChannels * innerStride} + ${c * outerStride})`).join(', ')});`)}
+${distributeOverLanes(pixelCount, (j) => `a${j} = load_input(pixel${j} + chunk);`)}
+${distributeOverLanes(weightVectorCount, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `load_parameters(weight${j} + chunk * ${chunkChannels * innerStride} + ${c * outerStride})`).join(', ')});`)}
 }`
   // With a stride, a pixel gets its gradient through every second column of the kernel.
   const [firstColumn, columnStep] =
@@ -160,6 +165,10 @@ ${distributeOverLanes(weights, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `
 
   return {
     lanes,
+    /**
+     * These three give a lane's pixels: their number, WGSL for the first one's position, and the
+     * distance to the next.
+     */
     held: PIXELS_PER_LANE,
     first: `lane / ${vectors * target.width} * ${PIXELS_PER_LANE * target.width} + lane / ${vectors} % ${target.width}`,
     positionStride: target.width,
@@ -169,7 +178,7 @@ ${distributeOverLanes(weights, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `
     } satisfies Kernel['buffers'],
     // If the kernel's width were a constant, compilers would unroll the loop to three times the
     // code, for which some need seconds.
-    integers: { weight, chunks, kernel },
+    integers: { weight: weightOffset, chunks, kernel },
     shared: {
       image: arrayType(type, bandRows, cells),
       weights: arrayType('vec4f', kernel * chunkChannels, kernel * vectors),
@@ -181,14 +190,14 @@ let begin = (vector - lane % ${vectors}) * 4;
 // Compilers would compute these positions in each round. WGSL fills shared memory with zeros at the start.
 let column = lane / ${vectors} % ${target.width};
 let corner = lane / ${vectors * target.width} * ${paddedWidth} + 1;
-${distributeOverLanes(pixels, declarePixel, false)}
-${distributeOverLanes(weights, declareWeight, false)}
+${distributeOverLanes(pixelCount, declarePixel, false)}
+${distributeOverLanes(weightVectorCount, declareWeight, false)}
 ${repeatLines(PIXELS_PER_LANE, (p) => `var ${resultName}${p} = vec4f();`)}
 ${prefetch('0')}
 for (var done = 0; done < g.chunks; done++) {
 workgroupBarrier();
-${distributeOverLanes(pixels, (j) => `image[pixelTo${j}.x][pixelTo${j}.y] = a${j};`)}
-${distributeOverLanes(weights, (j) => `weights[weightTo${j}.x][weightTo${j}.y] = b${j};`)}
+${distributeOverLanes(pixelCount, (j) => `image[pixelTo${j}.x][pixelTo${j}.y] = a${j};`)}
+${distributeOverLanes(weightVectorCount, (j) => `weights[weightTo${j}.x][weightTo${j}.y] = b${j};`)}
 workgroupBarrier();
 ${prefetch('min(done + 1, g.chunks - 1)')}
 for (var kx = ${firstColumn}; kx < g.kernel; kx += ${columnStep}) {
