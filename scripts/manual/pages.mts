@@ -6,7 +6,7 @@ import Slugger from 'github-slugger'
 import { globSync } from 'tinyglobby'
 import type { ManualHeading } from '../../src/app/base/site.ts'
 
-export const pages = () => globSync(['*.md', 'docs/**/*.md']).sort()
+export const pages = () => globSync(['*.md', 'docs/**/*.md', 'records/README.md']).sort()
 
 export const asIndex = (page: string) => page.replace(/README\.md$/, 'index.md')
 
@@ -34,11 +34,14 @@ export const movedSections: Record<string, Record<string, string>> = {
   benchmarks: {
     'testing-without-a-gpu': 'internals/extending#testing-without-a-gpu',
     features: 'reference/flower#features',
+    'the-main-job-in-tabs': 'benchmarks#the-cifar-10-run-in-tabs',
   },
   cifar10: {
+    'the-main-job': 'cifar10#the-cifar-10-run',
     'short-runs-and-the-demo': 'cifar10#the-papers-algorithms',
     'other-seeds-and-numbers-of-workers': 'cifar10#short-runs-with-other-seeds',
   },
+  'guides/dashboard': { 'the-main-job': 'guides/dashboard#the-start-page' },
   'guides/own-images': { 'the-model': 'guides/resnet-vit#use-the-trained-model' },
   'guides/pytorch': {
     speed: 'benchmarks#imported-models',
@@ -47,6 +50,8 @@ export const movedSections: Record<string, Record<string, string>> = {
   },
   'internals/architecture': { 'decisions-worth-knowing': 'internals/decisions#reproducibility' },
   'reference/communication': { 'batchnorm-calibration': 'guides/resnet-vit#batchnorm-calibration' },
+  'reference/backends': { 'laptops-with-two-gpus': 'guides/gpu#laptops-with-two-gpus' },
+  'reference/settings': { reasons: 'reference/settings#what-works-together' },
   'reference/files': { 'the-trainers-version': 'reference/compatibility#the-trainers-version' },
   results: {
     'appendix-all-runs-of-lab-paper': 'results/report#all-runs-of-lab-paper',

@@ -48,14 +48,15 @@ function withTables(page: string, tables: string[]): string {
 
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
-  'README.md': withTables('README.md', [headlineTable(), tabulateVerdicts()]),
+  'README.md': withTables('README.md', [modelsTable(), headlineTable(), tabulateVerdicts()]),
   'docs/cifar10.md': withTables('docs/cifar10.md', [
     modelsTable(),
     startPageTable(),
     seedsTable(),
     workersTable(),
     algorithmTable(),
-  ]).replace(/^## Leaderboard\n.*?(?=\n## )/ms, () => `#${leaderboard}`),
+  ]),
+  'records/README.md': leaderboard,
   'docs/results.md': withTables('docs/results.md', [
     `**${verdicts['pr-sgd']}**`,
     tabulateSpeedups(speedupsByWorkers, 'workers'),

@@ -100,7 +100,7 @@ export function workersFigure(): string {
     )
   })
   return renderSvg({
-    title: 'The main job against the number of workers',
+    title: 'The CIFAR-10 run against the number of workers',
     width: 3 * panels[0].width,
     height: panels[0].height,
     shapes,

@@ -186,8 +186,6 @@ ${conclusions(costs)}
 
 ${agreement}
 
-${sameBytesText()}
-
 ${measuredText(peers)}
 `
   return { section, csv }
@@ -251,42 +249,6 @@ function roundsByPowers(centered: Matrix): number {
   )
     rounds++
   return rounds
-}
-
-/**
- * Compares topologies where the number of workers is no power of two, and so agreement is harder.
- */
-function sameBytesText(): string {
-  const sizes = [6, 24, 30]
-  const rows = (['ring', 'random-matching', 'one-peer-exponential', 'base-2'] as const).map(
-    (name) => [
-      `\`${name}\``,
-      ...sizes.map(
-        (workers) =>
-          `${(100 * distanceLeft(name, workers, getTopologyPeriod('base-2', workers))).toFixed(0)} %`,
-      ),
-    ],
-  )
-  const times = sizes.map(
-    (workers) => `${getTopologyPeriod('base-2', workers)} times (${workers} workers)`,
-  )
-  return `**Of these graphs, only \`base-2\` gives any number of workers the exact mean.** This much of the differences is left after each worker has sent its model ${new Intl.ListFormat('en-US', { type: 'disjunction' }).format(times)}. With \`base-2\` it sends a little less, because it sometimes has no partner.
-
-${formatMarkdownTable(['workers', ...sizes.map(count)], rows)}`
-}
-
-/**
- * The share of the distance that is left on average, from any start, when each worker has sent so
- * many models.
- */
-function distanceLeft(topology: TopologyName, workers: number, models: number): number {
-  if (topology === 'random-matching') return (1 - gapPerRound(topology, workers)) ** models
-  const rounds = models / buildGraph(topology, workers)[0].length
-  const mixed = Array.from(
-    { length: rounds },
-    (_, round) => new Matrix(mixingMatrix(topology, workers, { seed: 0, round })),
-  ).reduce((before, W) => W.mmul(before), Matrix.eye(workers))
-  return mixed.sub(1 / workers).norm() / Math.sqrt(workers - 1)
 }
 
 function duration(seconds: number): string {

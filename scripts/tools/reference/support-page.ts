@@ -5,7 +5,6 @@
 
 import {
   algorithms,
-  asSentence,
   findAlgorithm,
   type Modality,
   modalities,
@@ -80,9 +79,7 @@ function shortestListOf(ids: readonly string[]): string {
 }
 
 export function supportSection(): string {
-  const reasons: string[] = []
-  const answer = (why?: string | null) =>
-    why ? `no (${reasons.indexOf(why) + 1 || reasons.push(why)})` : 'yes'
+  const answer = (objection?: string | null) => (objection ? 'no' : 'yes')
   const names = Object.keys(pairable)
   const takers = new Map(
     names.map((name) => [
@@ -91,12 +88,8 @@ export function supportSection(): string {
     ]),
   )
   const pair = (a: string, b: string) => {
-    const objections = (takers.get(a) ?? [])
-      .filter((id) => takers.get(b)?.includes(id))
-      .map((id) => objectionOf(id, a, b))
-    return answer(
-      objections.includes(undefined) ? null : (objections[0] ?? 'no algorithm takes both'),
-    )
+    const takersOfBoth = (takers.get(a) ?? []).filter((id) => takers.get(b)?.includes(id))
+    return takersOfBoth.some((id) => !objectionOf(id, a, b)) ? 'yes' : 'no'
   }
   const table = (header: string[], rows: string[][]) =>
     formatMarkdownTable(header, rows, { isAligned: false })
@@ -124,11 +117,10 @@ export function supportSection(): string {
   ]
   return [
     '## What works together\n\n### Features',
-    'Whether some algorithm takes both features, with eight workers on the complete graph. `--dry-run` checks any other combination.',
+    'Whether some algorithm takes both features, with eight workers on the complete graph. `--dry-run` checks any other combination, and says why one is refused.',
     table(['', ...names.slice(0, -1)], pairs),
     table(['feature', 'algorithms that take it'], ofAlgorithms),
     '### Your own data\n\nEvery kind works on the page, in the commands, the library and sweeps, with secure aggregation and DP-SGD, and is exported as safetensors and as a web page.',
     table(['your own', ...all.map(({ title }) => title)], ofData),
-    `### Reasons\n\n${reasons.map((why, i) => `${i + 1}. ${asSentence(why)}\n`).join('')}`,
   ].join('\n\n')
 }

@@ -10,7 +10,7 @@ export const headerTexts = {
   toDashboard: 'Dashboard',
   papers: 'Papers',
   brand: 'Tabswarm',
-  home: 'First screen',
+  home: 'Start page',
   tabCount: (count: number) => `${count} ${count === 1 ? 'tab' : 'tabs'}`,
   inRoom: (name: string) => `room ${name}`,
   /** in a browser that cannot connect tabs */

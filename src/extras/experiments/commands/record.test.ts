@@ -103,8 +103,8 @@ it('sorts each ranking by its own figure, keeps markup out of the table, and tak
   )
 })
 
-it('has written docs/cifar10.md from the records of the project', async () => {
-  expect(readFileSync(path.join(projectFolder, 'docs/cifar10.md'), 'utf8')).toContain(
+it('has written records/README.md from the records of the project', async () => {
+  expect(readFileSync(path.join(projectFolder, 'records/README.md'), 'utf8')).toContain(
     await formatLeaderboard(path.join(projectFolder, 'records')),
   )
 })
