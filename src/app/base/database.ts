@@ -4,7 +4,7 @@
 
 import type { IDBPDatabase } from 'idb'
 
-/** Enough for reading or writing a small value. */
+/** This time is enough for reading or writing a small value. */
 const DEFAULT_TIMEOUT_MS = 1_000
 const TIMEOUT_SLICES = 10
 

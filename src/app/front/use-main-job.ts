@@ -1,6 +1,7 @@
 /*
  * The state of the start page's *main job*: the CIFAR-10 run that its button would train, and the
- * wait for the data after a click.
+ * wait for the data after a click. The `choice` holds the few options of that run, and a draft is
+ * the resulting settings for the form. Without CIFAR-10, the built-in data set `shapes10` is used.
  */
 
 import { useEffect, useMemo, useState } from 'react'
@@ -36,10 +37,11 @@ export function useMainJob() {
   useEffect(followSharedChoice, [])
   const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
 
-  const canHaveCifar = useLab(isCifarAvailable) || datasets.cifar10?.state === 'preparing'
+  const isCifarObtainable = useLab(isCifarAvailable) || datasets.cifar10?.state === 'preparing'
   const choice = useMemo(
-    (): MainJobChoice => (canHaveCifar ? sharedChoice : { ...sharedChoice, dataset: 'shapes10' }),
-    [sharedChoice, canHaveCifar],
+    (): MainJobChoice =>
+      isCifarObtainable ? sharedChoice : { ...sharedChoice, dataset: 'shapes10' },
+    [sharedChoice, isCifarObtainable],
   )
   const drafts = useMemo(
     () => ({
@@ -55,24 +57,25 @@ export function useMainJob() {
   const isDownloading = [datasets[choice.dataset], backboneStatus].some(
     (status) => status?.state === 'preparing',
   )
-  // A room that has a message is failing to connect, and is not waited for.
+  // A room has a `message` if it is failing to connect, and the start does not wait for it then.
   const isConnecting = room.phase === 'connecting' && !room.message
   const backboneState = backboneStatus?.state
   useEffect(() => {
     if (request.kind !== 'waiting') return
-    if (request.dataset === 'cifar10' && !canHaveCifar) return setRequest({ kind: 'cifar-failed' })
+    if (request.dataset === 'cifar10' && !isCifarObtainable)
+      return setRequest({ kind: 'cifar-failed' })
     if (request.dataset !== choice.dataset) return setRequest({ kind: 'none' })
     if (backboneState === 'unavailable') return setRequest({ kind: 'none' })
     if (backboneState === 'on-demand') return void requestDataset(backbone.folder)
     if (isDownloading || isConnecting) return
     setRequest({ kind: 'none' })
-    showDashboardWithDraft(drafts[choice.length], canHaveCifar ? [] : [texts.noCifar])
+    showDashboardWithDraft(drafts[choice.length], isCifarObtainable ? [] : [texts.noCifar])
     // If the run cannot start, the action has already shown the reason to the user.
     // A tab that is alone simulates the workers.
     actions.trainTogether(isAlone).catch(logIgnored('run', 'starting a run'))
   }, [
     request,
-    canHaveCifar,
+    isCifarObtainable,
     backboneState,
     isDownloading,
     isConnecting,
@@ -89,7 +92,7 @@ export function useMainJob() {
       resolveDraftConfig(setDraftWorkers(drafts[length], isAlone ? null : tabs.length)),
     tabs,
     isAlone,
-    canHaveCifar,
+    canHaveCifar: isCifarObtainable,
     backboneStatus,
     isWaitingForData: request.kind === 'waiting' && isDownloading,
     hasCifarFailed: request.kind === 'cifar-failed',

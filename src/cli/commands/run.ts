@@ -72,6 +72,7 @@ export function createRunCommand(extras: Extras): Command {
       } = runToTrain
       paceMeter = progress.paceMeter
       if (!flags.headlessWorkers) await ensurePrerequisites({ chromium: true, build: true })
+      // `shapes10` is generated, so it needs no download.
       if (!userData && config.dataset !== 'shapes10')
         await ensureDataset(config.dataset, {
           signal,

@@ -59,30 +59,32 @@ export function createWorkerCommand(extras: Extras): Command {
 }
 
 async function runWorkers(extras: Extras, flags: WorkerFlags): Promise<void> {
-  const { join: roomLink, count, name, cores, backend, state: stateFolder } = flags
-  const signal = createInterruptSignal()
+  const { join: roomLink, count: workerCount, name, cores, backend, state: stateFolder } = flags
+  const interruptSignal = createInterruptSignal()
   const printLine = (sentence: string) => void process.stderr.write(`${sentence}\n`)
   // These modules are slow to load, and other commands do not need them.
   const { readInvitation } = await import('../worker/invitation.ts')
   const { leaveRoom, startHeadlessWorkers } = await import('../worker/start-workers.ts')
   const { WorkerLog } = await import('../worker/worker-log.ts')
+  // A plug-in may return a function that offers the user's own data to the room.
   const offerData = await findInExtras(extras, (extra) => extra.worker?.open(flags, printLine))
-  const invitation = await readInvitation(roomLink, printLine, signal)
-  const getWorkerName = (worker: number) => (count === 1 ? name : `${name} ${worker + 1}`)
-  const failure = new AbortController()
-  const stopSignal = AbortSignal.any([signal, failure.signal])
+  const invitation = await readInvitation(roomLink, printLine, interruptSignal)
+  const getWorkerName = (workerIndex: number) =>
+    workerCount === 1 ? name : `${name} ${workerIndex + 1}`
+  const failureController = new AbortController()
+  const stopSignal = AbortSignal.any([interruptSignal, failureController.signal])
   const workers = startHeadlessWorkers({
     invitation,
-    count,
+    count: workerCount,
     getWorkerName,
     cores,
     backend,
     stateFolder,
     extras: extras.room,
-    onThreadError: (error) => failure.abort(error),
+    onThreadError: (error) => failureController.abort(error),
   })
   const fetchIceServers = () =>
-    readInvitation(roomLink, () => {}, signal).then(
+    readInvitation(roomLink, () => {}, interruptSignal).then(
       ({ iceServers }) => iceServers,
       () => [],
     )
@@ -96,7 +98,7 @@ async function runWorkers(extras: Extras, flags: WorkerFlags): Promise<void> {
     const { phase, signaling } = workers[0].tab.room.getState()
     if (phase === 'joined')
       offerData?.(workers[0].tab, (sentence) => log.print(sentence)).catch((error) =>
-        failure.abort(error),
+        failureController.abort(error),
       )
     isReachable ||= phase === 'joined'
     if (
@@ -104,7 +106,7 @@ async function runWorkers(extras: Extras, flags: WorkerFlags): Promise<void> {
       signaling === 'connected' &&
       performance.now() - startedAtMs > JOIN_TIMEOUT_MS
     )
-      failure.abort(
+      failureController.abort(
         new UnreachableError(
           `no tab of this room can be reached from here, and its only relay, ${invitation.unusableRelays[0]}, works in browsers only. Add one over UDP to the lab (--ice turn:user:password@host:port), or join with a browser.`,
         ),
@@ -117,6 +119,6 @@ async function runWorkers(extras: Extras, flags: WorkerFlags): Promise<void> {
   await leaveRoom(workers)
   // If a thread stopped, this process exits with an error, so that systemd or the like starts it
   // again.
-  failure.signal.throwIfAborted()
+  failureController.signal.throwIfAborted()
   log.print('Left the room.')
 }

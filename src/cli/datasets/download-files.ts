@@ -49,11 +49,15 @@ export function downloadFromBestSource<Result>(job: DownloadJob<Result>): Promis
     report('download', `no host delivers; trying again in ${seconds} s`)
   const selector = new SourceSelector(sources, countMissingBytes, tickMs)
   const attemptDownload = async () => (await job.findResult()) ?? trySources(job, selector)
-  const [firstFile] = listPaths(sources[sources.length - 1])
-  return withLock(`${firstFile}.lock`, () => withBackoff(attemptDownload, { signal, onPause }), {
-    signal,
-    onWait,
-  })
+  const [lockedFilePath] = listPaths(sources[sources.length - 1])
+  return withLock(
+    `${lockedFilePath}.lock`,
+    () => withBackoff(attemptDownload, { signal, onPause }),
+    {
+      signal,
+      onWait,
+    },
+  )
 }
 
 /** Tries one source after another until one has given the result, or all have failed. */
@@ -96,28 +100,33 @@ async function downloadMissingFiles<Result>(
 ): Promise<DownloadResult> {
   const { folder, files } = source
   const totalBytes = countBytes(source)
-  let earlierBytes = 0
+  let earlierFilesBytes = 0
   for (const { fileName, ...fileInfo } of files) {
     const file = path.join(folder, fileName)
-    const laterBytes = totalBytes - earlierBytes - fileInfo.bytes
+    const laterFilesBytes = totalBytes - earlierFilesBytes - fileInfo.bytes
     const report = ({ storedBytes, awaitedBytes, ...speedAndHost }: DownloadProgress) => {
       const overallProgress = {
         ...speedAndHost,
-        storedBytes: earlierBytes + storedBytes,
-        awaitedBytes: awaitedBytes + laterBytes,
+        storedBytes: earlierFilesBytes + storedBytes,
+        awaitedBytes: awaitedBytes + laterFilesBytes,
       }
       onProgress?.(describeDownload(overallProgress, totalBytes))
     }
     const shouldAbandonSource = (mirror: Mirror, position: number) => {
-      const otherSeconds = selector.estimateOthers(source, Boolean(mirror.bytesPerSecond))
-      return hasFasterAlternative(mirror, position, fileInfo.bytes + laterBytes, otherSeconds)
+      const otherSourcesSeconds = selector.estimateOthers(source, Boolean(mirror.bytesPerSecond))
+      return hasFasterAlternative(
+        mirror,
+        position,
+        fileInfo.bytes + laterFilesBytes,
+        otherSourcesSeconds,
+      )
     }
     if (getFileSize(file) !== fileInfo.bytes) {
       const options = { onProgress: report, signal, tickMs, shouldAbandonSource }
       const outcome = await downloadFile({ ...fileInfo, file }, options)
       if (outcome.kind === 'abandoned') return outcome
     }
-    earlierBytes += fileInfo.bytes
+    earlierFilesBytes += fileInfo.bytes
   }
   return { kind: 'complete' }
 }

@@ -7,8 +7,8 @@ import { z } from 'zod'
 import { type MetricEvent, readMetricEvent } from '../../engine/index.ts'
 
 const countSchema = z.int().min(0)
-const amountSchema = z.number().min(0)
-const amountsSchema = z.record(z.string(), amountSchema)
+const nonNegativeSchema = z.number().min(0)
+const nonNegativeByKeySchema = z.record(z.string(), nonNegativeSchema)
 const floatsSchema = z.instanceof(Float32Array)
 const randomStateSchema = z.array(z.int())
 const byteCountFields = { payload: countSchema, framing: countSchema, control: countSchema }
@@ -46,25 +46,38 @@ export const workerStateSchema = z.looseObject({
     })
     .nullable(),
   totals: z.looseObject({
-    seconds: amountSchema,
-    otherMs: amountSchema,
+    seconds: nonNegativeSchema,
+    otherMs: nonNegativeSchema,
     sent: z.object({ ...byteCountFields, byKind: payloadByKindSchema }),
-    serverScalars: z.object({ up: amountSchema, down: amountSchema }),
-    waitedForMs: amountsSchema,
+    serverScalars: z.object({ up: nonNegativeSchema, down: nonNegativeSchema }),
+    waitedForMs: nonNegativeByKeySchema,
   }),
   examples: z.object({ count: countSchema, fingerprint: z.string() }).optional(),
   datasetCopy: z.object({ source: z.string(), orderChecksum: countSchema }).optional(),
+  /**
+   * The usual norms of received vectors, and the refusals of implausible ones
+   * (p2p/exchange/guard.ts).
+   */
   heard: z
-    .object({ ofNeighbors: amountsSchema, ofAll: amountsSchema, refusals: amountsSchema })
+    .object({
+      ofNeighbors: nonNegativeByKeySchema,
+      ofAll: nonNegativeByKeySchema,
+      refusals: nonNegativeByKeySchema,
+    })
     .optional(),
+  /** The simulated time of a worker whose network links are simulated. */
   clock: z
     .object({
-      computingSeconds: amountSchema,
-      communicatingSeconds: amountSchema,
-      uplinkFreeSeconds: amountSchema,
-      lastInSeconds: amountSchema,
+      computingSeconds: nonNegativeSchema,
+      communicatingSeconds: nonNegativeSchema,
+      uplinkFreeSeconds: nonNegativeSchema,
+      lastInSeconds: nonNegativeSchema,
       links: z.array(
-        z.object({ to: z.string(), lastArrivalSeconds: amountSchema, losses: randomStateSchema }),
+        z.object({
+          to: z.string(),
+          lastArrivalSeconds: nonNegativeSchema,
+          losses: randomStateSchema,
+        }),
       ),
     })
     .optional(),
@@ -77,10 +90,10 @@ export const checkpointSchema = z.object({
   config: z.unknown(),
   links: z
     .object({
-      latencyMs: amountSchema.optional(),
-      bitsPerSecond: amountSchema.optional(),
-      downBitsPerSecond: amountSchema.optional(),
-      lossRate: amountSchema.optional(),
+      latencyMs: nonNegativeSchema.optional(),
+      bitsPerSecond: nonNegativeSchema.optional(),
+      downBitsPerSecond: nonNegativeSchema.optional(),
+      lossRate: nonNegativeSchema.optional(),
     })
     .optional(),
   events: z.array(

@@ -45,8 +45,8 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   /**
-   * Takes the saved state from which this worker continues. It may arrive before or after the
-   * preparation needs it. Only the first one counts.
+   * Takes the saved state from which this worker continues. The state may arrive before or after
+   * the preparation needs it. If several arrive, only the first counts.
    */
   receiveCheckpoint(state: WorkerState): void {
     this.restoredState ??= state
@@ -81,6 +81,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
 
   protected async selectBackend(forcedBackend?: Backend): Promise<SelectedBackend> {
     const { config, localTabs, datasetsUrl } = this.command
+    // `localTabs` is the number of the run's tabs on this computer, which share its cores.
     const { platform, maxThreads, backends } = this.resources
     const computer = {
       backends,
@@ -104,18 +105,18 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     if (this.restoredState) this.restoredState.algorithm = { vectors: {}, values: {} }
     if (config.links === 'direct') await this.directLinks?.ready
 
-    const ownCore = await resources.platform.takeCores(1)
+    const coreReservation = await resources.platform.takeCores(1)
     return {
       facts: { ...worker.facts, stepMs },
       run: () =>
         resources
           .withBatchHelpers(backend, datasetsUrl, worker.run)
-          .finally(() => ownCore.release()),
+          .finally(() => coreReservation.release()),
       runUntil: worker.runUntil,
       stop: worker.stop,
       saveWorkers: async (part) => [await worker.save(part)],
       dispose() {
-        ownCore.release()
+        coreReservation.release()
         worker.dispose()
       },
     }
@@ -183,8 +184,8 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       ...Array.from({ length: worker }, () => null),
       localExamples,
     ]
-    const dataRun = { ...commonOptions, backend, userExamples: examplesByWorker }
-    return withData(dataRun, resources.createDataAccess(datasetsUrl), ({ load }) =>
+    const dataOptions = { ...commonOptions, backend, userExamples: examplesByWorker }
+    return withData(dataOptions, resources.createDataAccess(datasetsUrl), ({ load }) =>
       createRunWorker({ ...options, load }),
     )
   }
@@ -192,12 +193,12 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   private openTransport(): Transport {
     const { run: runId, config, self, switchboard } = this.command
     if (switchboard && !this.directLinks) {
-      const ledger = this.resources.directBytes
+      const byteLedger = this.resources.directBytes
       this.directLinks = new DirectLinks({
         switchboard,
         run: runId,
         self,
-        ledger,
+        ledger: byteLedger,
         onMessage: (from, frame) => this.receiveFrame(from, frame),
       })
     }
@@ -215,13 +216,13 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   /** Times a gradient step on all cores that this tab will train on. */
   private async measureStepMs(backend: Backend): Promise<number> {
     const { config, datasetsUrl } = this.command
-    const ownCore = await this.resources.platform.takeCores(1)
+    const coreReservation = await this.resources.platform.takeCores(1)
     try {
       return await this.resources.withBatchHelpers(backend, datasetsUrl, () =>
         measureSustainedStepMs(backend, getWorkload(config)),
       )
     } finally {
-      ownCore.release()
+      coreReservation.release()
     }
   }
 

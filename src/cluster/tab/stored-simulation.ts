@@ -10,16 +10,16 @@ import { Checkpointing } from '../checkpoint/checkpointing.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
 /**
- * While a checkpoint is written, the previous one still exists, so the store briefly needs twice
- * this.
+ * The largest checkpoint that is stored. While one is written, the previous one still exists, so
+ * the store briefly needs twice this size.
  */
 const MAX_BYTES_PER_RUN = 600_000_000
 
 /** A simulation writes each checkpoint as one file. */
 export interface CheckpointFileStore extends CheckpointStore {
   /**
-   * Stores a file, unless it is there already, and deletes those that it replaces. Rejects with a
-   * clause that says why it cannot be stored.
+   * Stores a file, unless it is there already, and deletes the earlier checkpoints that it
+   * replaces. Rejects with the reason, as a clause that can be inserted into a sentence.
    * @param file `bytes` is its approximate size
    */
   write(

@@ -12,6 +12,9 @@ export interface Totals {
   seconds: number
   /** spent in pauses and evaluations */
   otherMs: number
+  /**
+   * bytes of vectors (`payload`), of their headers (`framing`) and of other messages (`control`)
+   */
   sent: SentBytes & { byKind: PayloadByKind }
   /** The floats that would go to a parameter server and back, which is how papers count cost. */
   serverScalars: { up: number; down: number }

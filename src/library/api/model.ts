@@ -57,8 +57,8 @@ export function describeRunOutcome(
     computeRunResult(lastEvaluation ? [lastEvaluation] : []) ?? {}
   const { classNames } = resolveInputFormat(config)
   const missedClassNotes = listClassNotes(classification, config)
-  // The console warns of missed classes only for user data, because short trials on a published
-  // data set miss classes all the time.
+  // A missed class has a recall of 0. The console warns of those only for user data, because short
+  // trials on a published data set miss classes all the time.
   if (findUserData(config)) printWarnings(missedClassNotes)
   const personalizationNotes =
     config.personal === 'none'
@@ -152,6 +152,7 @@ async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<
     )
   for (const column of row.columns) {
     const { name, kind } = column
+    // A missing cell gives a column of the kind `text`, which is accepted.
     const isUnparsable = 'values' in column && Number.isNaN(column.values[0])
     const expectedKind = findModelColumn(name)?.kind
     if (

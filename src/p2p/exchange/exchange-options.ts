@@ -4,13 +4,17 @@ import type { RefusalReason, UsualNorms } from './guard.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'
 import type { RoundsOptions } from './rounds.ts'
 
+/**
+ * The options of the exchange, through which a worker gossips with its neighbors (`mix`) or
+ * computes a mean over all workers (`average`).
+ */
 export interface ExchangeOptions extends RoundsOptions {
   /**
    * Returns the mixing matrix for this number of workers: W[i][j] is the weight of j's vector at i.
    * `round` counts all exchanges since the list of workers last changed, including averages and
    * evaluations.
    */
-  mixing(size: number, round: number): number[][]
+  mixing(workerCount: number, round: number): number[][]
   /** How averages are computed. Must be the same on all workers; default `all-gather`. */
   aggregation?: Aggregation
   /**

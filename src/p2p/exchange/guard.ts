@@ -1,6 +1,7 @@
 /*
  * Refuses implausible vectors before they are mixed into a model. A worker's *part* is the list of
- * arrays that it sends in a round.
+ * arrays that it sends in a round. All norms are kept squared, so the limits on their ratios are
+ * squared too.
  */
 
 import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
@@ -20,7 +21,7 @@ export type RefusalReason = 'not-finite' | 'too-large'
  */
 const MAX_NORM_RATIO = 100
 const MAX_RATIO_TO_MODEL = 10
-/** Takes the place of a rank for this worker's own part. */
+/** The key of this worker's own part, in maps whose other keys are ranks. */
 const OWN_PART_KEY = -1
 
 type Part = readonly FrameArray[]
@@ -84,17 +85,17 @@ export class Guard {
    * messages.
    */
   admit<P extends Part>(
-    arrived: ReadonlyMap<number, P>,
+    arrivedParts: ReadonlyMap<number, P>,
     ownPart: Part,
     areCompressed: boolean,
   ): Map<number, P> {
     const refusals = this.findRefusals(
-      new Map<number, Part>([[OWN_PART_KEY, ownPart], ...arrived]),
+      new Map<number, Part>([[OWN_PART_KEY, ownPart], ...arrivedParts]),
       this.usualGossipNorms,
       areCompressed,
       computeSquaredNorms(ownPart).get('model'),
     )
-    return new Map([...arrived].filter(([rank]) => !refusals.has(rank)))
+    return new Map([...arrivedParts].filter(([rank]) => !refusals.has(rank)))
   }
 
   /**
@@ -110,10 +111,10 @@ export class Guard {
    * Checks a sum over several workers, of which only infinite and NaN values can be detected. If
    * this worker's own part has such values too, the sender is not to blame.
    */
-  admitsSum(from: number, sum: Part, ownPart: Part): boolean {
+  admitsSum(senderRank: number, sum: Part, ownPart: Part): boolean {
     const isAdmitted =
       isFinitePart(computeSquaredNorms(sum)) || !isFinitePart(computeSquaredNorms(ownPart))
-    if (!isAdmitted) this.onRefused(from, 'not-finite')
+    if (!isAdmitted) this.onRefused(senderRank, 'not-finite')
     return isAdmitted
   }
 
@@ -136,7 +137,7 @@ export class Guard {
     areCompressed: boolean,
     ownModelSquaredNorm?: number,
   ): Map<number, RefusalReason> {
-    const norms = new Map(
+    const squaredNormsByRank = new Map(
       [...parts].map(([rank, part]) => [
         rank,
         computeSquaredNorms(
@@ -144,18 +145,18 @@ export class Guard {
         ),
       ]),
     )
-    const finiteNorms = [...norms.values()].filter(isFinitePart)
+    const finiteSquaredNorms = [...squaredNormsByRank.values()].filter(isFinitePart)
     const refusals = new Map<number, RefusalReason>()
     // If all workers send such values, training has diverged and no single worker is to blame.
-    if (finiteNorms.length === 0) return refusals
-    for (const kind of new Set(finiteNorms.flatMap((part) => [...part.keys()]))) {
-      const typicalNorm =
+    if (finiteSquaredNorms.length === 0) return refusals
+    for (const kind of new Set(finiteSquaredNorms.flatMap((part) => [...part.keys()]))) {
+      const typicalSquaredNorm =
         kind === 'model' &&
         ownModelSquaredNorm !== undefined &&
         Number.isFinite(ownModelSquaredNorm)
           ? ownModelSquaredNorm
-          : findMedianNorm(finiteNorms, kind)
-      usualNorms.set(kind, Math.max(typicalNorm, usualNorms.get(kind) ?? 0))
+          : findMedianNorm(finiteSquaredNorms, kind)
+      usualNorms.set(kind, Math.max(typicalSquaredNorm, usualNorms.get(kind) ?? 0))
     }
     const isPlausible = (norm: number, kind: VectorKind) =>
       // If most workers have sent only zeros, the usual norm is unknown.
@@ -163,7 +164,7 @@ export class Guard {
         MAX_NORM_RATIO * MAX_NORM_RATIO * (usualNorms.get(kind) || Number.POSITIVE_INFINITY) ||
       (kind !== 'model' &&
         norm <= MAX_RATIO_TO_MODEL * MAX_RATIO_TO_MODEL * (usualNorms.get('model') ?? 0))
-    for (const [rank, part] of norms) {
+    for (const [rank, part] of squaredNormsByRank) {
       if (!isFinitePart(part)) refusals.set(rank, 'not-finite')
       else if ([...part].some(([kind, norm]) => !isPlausible(norm, kind)))
         refusals.set(rank, 'too-large')
@@ -177,8 +178,8 @@ const isFinitePart = (norms: ReadonlyMap<VectorKind, number>) =>
   [...norms.values()].every(Number.isFinite)
 
 /**
- * Returns the median. Of two norms it returns the larger, because nobody can say which of two
- * workers is wrong.
+ * Returns the median squared norm of one kind of vector. Of two middle values it returns the
+ * larger, because nobody can say which of two workers is wrong.
  */
 function findMedianNorm(
   parts: readonly ReadonlyMap<VectorKind, number>[],
@@ -195,7 +196,7 @@ const squaredNormCache = new WeakMap<Message, number>()
 function computeSquaredNorms(part: Part): Map<VectorKind, number> {
   const norms = new Map<VectorKind, number>()
   for (const { kind, message } of part) {
-    const norm = squaredNormCache.get(message) ?? squaredNorm(message)
+    const norm = squaredNormCache.get(message) ?? computeSquaredNorm(message)
     squaredNormCache.set(message, norm)
     norms.set(kind, (norms.get(kind) ?? 0) + norm)
   }
@@ -206,7 +207,7 @@ function computeSquaredNorms(part: Part): Map<VectorKind, number> {
  * Returns the squared norm, which is finite only if all values are: sums of squared float32 values
  * cannot overflow.
  */
-function squaredNorm(message: Message): number {
+function computeSquaredNorm(message: Message): number {
   if (isCoded(message) && message.bits <= 4) return computeSquaredNormOfCodes(message)
   switch (message.kind) {
     case 'dense':

@@ -1,8 +1,9 @@
 /*
- * Leader election. When the host is gone, its successor is the first remaining tab in order of
- * admission. The successor takes over when it has lost the host itself and at least half of the
- * tabs linked to it report the same. Tabs follow only the successor that they have asked, never a
- * tab that declares itself host. All times are counted in ticks, one per second.
+ * Elects a new host, which is the tab that coordinates the room. When the host is gone, its
+ * successor is the first remaining tab in order of admission. The successor takes over when it has
+ * lost the host itself and at least half of the tabs linked to it report the same. Tabs follow only
+ * the successor that they have asked, never a tab that declares itself host. "This page" is the
+ * local tab. All times are counted in ticks, one per second.
  */
 
 import type { PeerId } from '../wire/types.ts'
@@ -97,8 +98,8 @@ export class LeaderElection {
   }
 
   /** Decides what this page does next. Call it every second, and when the host has said goodbye. */
-  decideNextStep(document: RoomDocument): ElectionStep {
-    if (this.links.has(document.host)) {
+  decideNextStep(roomDocument: RoomDocument): ElectionStep {
+    if (this.links.has(roomDocument.host)) {
       this.followers.clear()
       return 'wait'
     }
@@ -109,10 +110,10 @@ export class LeaderElection {
     const { sinceS, hasSaidGoodbye } = this.hostLoss
     if (!hasSaidGoodbye && this.uptimeS - sinceS < HOST_RECONNECT_TIMEOUT_S) return 'wait'
     if (this.uptimeS - sinceS > ELECTION_TIMEOUT_S) return 'rejoin'
-    this.skipSilentSuccessor(this.findSuccessor(document))
-    const successorId = this.findSuccessor(document)
+    this.skipSilentSuccessor(this.findSuccessor(roomDocument))
+    const successorId = this.findSuccessor(roomDocument)
     if (successorId !== this.selfId) return { follow: successorId }
-    const linkedTabs = this.links.openSessions.filter(({ peer }) => document.tabs[peer])
+    const linkedTabs = this.links.openSessions.filter(({ peer }) => roomDocument.tabs[peer])
     const agreeingTabs = linkedTabs.filter(({ peer }) => this.followers.has(peer))
     return hasSaidGoodbye || 2 * agreeingTabs.length >= linkedTabs.length ? 'take over' : 'wait'
   }

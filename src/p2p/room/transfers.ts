@@ -1,7 +1,8 @@
 /*
- * Controls which large binary messages this tab accepts: frames, checkpoints, weights, models. The
- * first chunk of a message announces its kind and size, and the receiver of that kind decides at
- * once whether the sender may send it. What nobody expects is skipped, and takes no memory.
+ * Controls which large binary messages this tab accepts: the vectors of a round, checkpoints,
+ * weights and models. The first chunk of a message announces its kind and size, and the receiver of
+ * that kind decides at once whether the sender may send it. What nobody expects is skipped, and
+ * takes no memory.
  *
  *     room.setReceiver('worker', {
  *       allowedBytes: (from) => (expectsStateFrom(from) ? MAX_MESSAGE_BYTES : 0),

@@ -1,6 +1,7 @@
 /*
- * Splits the bytes of a frame by purpose (payload, framing, control) for the traffic statistics. It
- * reads only the header and the array table, whose offsets frame-layout.ts describes.
+ * Splits the bytes of a frame, which is one message with a worker's vectors, by purpose (payload,
+ * framing, control) for the traffic statistics. It reads only the header and the array table, whose
+ * offsets frame-layout.ts describes.
  */
 
 import {
@@ -24,13 +25,13 @@ const findKindByCode = createNameLookup(KIND_CODES)
  * not a frame counts as framing. The checksum is not verified here.
  */
 export function countFrame(message: ArrayBuffer, chunkHeaderBytes: number): ByteCount {
-  const length = message.byteLength + chunkHeaderBytes
+  const totalBytes = message.byteLength + chunkHeaderBytes
   const valueBytes = countValueBytes(message)
-  if (!valueBytes) return { payload: 0, framing: length, control: 0 }
-  if (valueBytes.training === 0) return { payload: 0, framing: 0, control: length }
+  if (!valueBytes) return { payload: 0, framing: totalBytes, control: 0 }
+  if (valueBytes.training === 0) return { payload: 0, framing: 0, control: totalBytes }
   return {
     payload: valueBytes.training,
-    framing: length - valueBytes.training - valueBytes.evaluation,
+    framing: totalBytes - valueBytes.training - valueBytes.evaluation,
     control: valueBytes.evaluation,
   }
 }
@@ -51,20 +52,21 @@ function countValueBytes(message: ArrayBuffer): ValueBytes | null {
   if (length < HEADER_BYTES) return null
   const view = new DataView(message)
   const arrayCount = view.getUint16(HEADER_OFFSETS.arrayCount, true)
-  let end = HEADER_BYTES + ENTRY_BYTES * arrayCount
-  if (view.getUint32(HEADER_OFFSETS.magic, true) !== FRAME_MAGIC || end > length) return null
-  const count: ValueBytes = { training: 0, evaluation: 0, byKind: zeroPayload() }
+  let expectedLength = HEADER_BYTES + ENTRY_BYTES * arrayCount
+  if (view.getUint32(HEADER_OFFSETS.magic, true) !== FRAME_MAGIC || expectedLength > length)
+    return null
+  const valueBytes: ValueBytes = { training: 0, evaluation: 0, byKind: zeroPayload() }
   for (let i = 0; i < arrayCount; i++) {
     const entryOffset = HEADER_BYTES + ENTRY_BYTES * i
     const kind = findKindByCode(view.getUint8(entryOffset + ENTRY_OFFSETS.kind))
     const bytes = view.getUint32(entryOffset + ENTRY_OFFSETS.bytes, true)
-    end += padToFourBytes(bytes)
+    expectedLength += padToFourBytes(bytes)
     if (!kind) return null
-    if (kind === 'evaluation') count.evaluation += bytes
+    if (kind === 'evaluation') valueBytes.evaluation += bytes
     else {
-      count.training += bytes
-      count.byKind[kind] += bytes
+      valueBytes.training += bytes
+      valueBytes.byKind[kind] += bytes
     }
   }
-  return end === length ? count : null
+  return expectedLength === length ? valueBytes : null
 }

@@ -31,9 +31,12 @@ export function cutRunAt(run: RecordedRun, epoch: number) {
 /** Returns where BatchNorm freezes on each axis, given that every step sends the same bytes. */
 export function locateFreeze(run: RecordedRun): { epochs: number; megabytes: number } | null {
   if (run.freezeStep === null) return null
-  const share = run.freezeStep / countSteps(run)
+  const fractionBeforeFreeze = run.freezeStep / countSteps(run)
   const { megabytes } = run.evaluations[run.evaluations.length - 1]
-  return { epochs: share * RECORDED_EPOCHS, megabytes: share * megabytes }
+  return {
+    epochs: fractionBeforeFreeze * RECORDED_EPOCHS,
+    megabytes: fractionBeforeFreeze * megabytes,
+  }
 }
 
 export type PlayedRun = ReturnType<typeof cutRunAt>

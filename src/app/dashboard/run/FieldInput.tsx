@@ -82,7 +82,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   )
   const { help } = field
   const label = getFieldLabel(path)
-  const range = field.kind === 'number' ? describeRange(field) : ''
+  const rangeText = field.kind === 'number' ? describeRange(field) : ''
   const error = issue && formatFieldAdvice(path, issue)
   const note = error ? null : formatFieldNote(path, value)
   const genericUnit = getFieldUnit(path, stepOrRound) ?? ''
@@ -90,8 +90,10 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   const unitText =
     genericUnit === modalities.images.nouns.examples ? getDataNouns(dataset).examples : genericUnit
   const unit = path === 'alpha' ? <EffectiveClasses /> : unitText
-  const helpMark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
-  const origin = <FieldOrigin field={field} />
+  const helpMark = (
+    <HelpMark label={label} help={rangeText ? `${help}. ${rangeText}.` : `${help}.`} />
+  )
+  const originNote = <FieldOrigin field={field} />
   const selectProps = {
     name: path,
     label,
@@ -114,7 +116,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             onChange={(event) => setField(path, event.currentTarget.checked)}
           />
           {helpMark}
-          {origin}
+          {originNote}
         </div>
       )
     case 'choice':
@@ -139,9 +141,10 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               }))}
             />
           )}
-          {origin}
+          {originNote}
         </div>
       )
+    /** The text of an update rule that the user writes. */
     case 'lines':
       return (
         <div className="field wide">
@@ -186,7 +189,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               {note}
             </Box>
           )}
-          {origin}
+          {originNote}
         </div>
       )
     default:

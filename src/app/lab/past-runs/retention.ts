@@ -11,6 +11,9 @@ import { hasDiverged, type StoredRun } from '../../record/past-runs/stored-run.t
 import { simulationCheckpoints } from '../threads/checkpoint-store.ts'
 import { commonCheckpoints } from '../threads/common-checkpoint-store.ts'
 
+/**
+ * The stores for the checkpoints of simulated runs, and of runs that several tabs train together.
+ */
 export const checkpointStores: readonly CheckpointStore[] = [
   simulationCheckpoints,
   commonCheckpoints,
@@ -39,18 +42,20 @@ export const hasExpired = (storedAtMs: number): boolean =>
 /**
  * Deletes the checkpoints of expired orphans. An *orphan* is a run that has checkpoints, but no
  * record that this page can read. It is not deleted at once, because a newer release may have
- * written its record, or another tab may be about to. Its 30 days count from when it was first
- * noticed.
+ * written its record, or another tab may be about to write it. Its 30 days count from when it was
+ * first noticed.
  */
 export async function expireOrphans(orphanIds: readonly string[]): Promise<void> {
-  const noticedAtMs = readOrphans()
-  const orphans = orphanIds.map((runId) => [runId, noticedAtMs[runId] ?? Date.now()] as const)
+  const noticedAtMsByRunId = readOrphanNoticeTimes()
+  const orphans = orphanIds.map(
+    (runId) => [runId, noticedAtMsByRunId[runId] ?? Date.now()] as const,
+  )
   if (orphans.length === 0) return browserStorage.removeItem(ORPHANS_KEY)
   browserStorage.setItem(ORPHANS_KEY, JSON.stringify(Object.fromEntries(orphans)))
   for (const [runId, sinceMs] of orphans) if (hasExpired(sinceMs)) await deleteCheckpoints(runId)
 }
 
-function readOrphans(): Record<string, number> {
+function readOrphanNoticeTimes(): Record<string, number> {
   try {
     const stored = JSON.parse(browserStorage.getItem(ORPHANS_KEY) ?? '{}')
     return z.record(z.string(), z.number()).parse(stored)

@@ -57,6 +57,7 @@ export function buildRoomView(
       // The tab's user is busy with an activity that other people's runs must not interrupt.
       isOccupied: protectedActivity !== null && !tab.self,
       preparing: run?.phase === 'preparing' || joiningIds.has(tab.id) ? preparing : null,
+      /** The tab's position in the host's order. */
       place: orderedIds.indexOf(tab.id),
       sitsOut: assignment.sitOut.includes(tab.id),
     }

@@ -22,10 +22,10 @@ export function findLatestResult(metrics: MetricsStore): RunResult | null {
   const leadingWorker = evaluatedWorkers.find(
     ({ evaluations }) => evaluations.last('step') === step,
   )
-  const averagedModelRow = leadingWorker?.evaluations.findLastRowWith('averagedAccuracy') ?? -1
+  const averagedModelRowIndex = leadingWorker?.evaluations.findLastRowWith('averagedAccuracy') ?? -1
   return computeRunResult(
     lastEvaluations,
-    averagedModelRow < 0 ? undefined : leadingWorker?.evaluationEventAt(averagedModelRow),
+    averagedModelRowIndex < 0 ? undefined : leadingWorker?.evaluationEventAt(averagedModelRowIndex),
   )
 }
 
@@ -100,10 +100,10 @@ export function findClassAccuracy(
   // fewer images, so its count for this class is estimated as `examples * support[label] /
   // sum(support)`.
   const support = report.classSupport ?? report.classAccuracy.map(() => 1)
-  const examples = worker.evaluationEventAt(worker.evaluations.length - 1).examples
+  const testedImageCount = worker.evaluationEventAt(worker.evaluations.length - 1).examples
   // Older recordings do not say how many images were tested.
-  const hasEnoughExamples = examples
-    ? examples * support[label] >= MIN_CLASS_SUPPORT * sum(support)
+  const hasEnoughExamples = testedImageCount
+    ? testedImageCount * support[label] >= MIN_CLASS_SUPPORT * sum(support)
     : support[label] > 0
   return hasEnoughExamples ? report.classAccuracy[label] : undefined
 }

@@ -64,7 +64,7 @@ function buildArchiveEntry(
 
 const sortNewestFirst = (runs: ArchivedRun[]) => runs.sort((a, b) => b.endedAtMs - a.endedAtMs)
 
-/** Earlier versions stored the metrics as a Blob, and at first nothing else. */
+/** Earlier versions stored the metrics as a Blob, and the earliest stored only that Blob. */
 type LegacyFiles = Blob | { metrics: Blob; insight: RecordedInsight | null }
 
 interface ArchiveSchema extends DBSchema {
@@ -176,11 +176,11 @@ export function addMemoryFallback(
   archive: RunArchive,
   onRefused: (run: ArchivedRun, error: unknown) => void,
 ): RunArchive {
-  const memory = createMemoryArchive()
+  const memoryArchive = createMemoryArchive()
 
   return {
     async list() {
-      const memoryRuns = await memory.list()
+      const memoryRuns = await memoryArchive.list()
       const storedRuns = await archive.list()
       const otherRuns = storedRuns.filter(({ id }) => memoryRuns.every((run) => run.id !== id))
       return sortNewestFirst([...memoryRuns, ...otherRuns])
@@ -188,18 +188,18 @@ export function addMemoryFallback(
     async put(run, files) {
       try {
         await archive.put(run, files)
-        await memory.remove(run.id)
+        await memoryArchive.remove(run.id)
       } catch (error) {
-        await memory.put(run, files)
+        await memoryArchive.put(run, files)
         onRefused(buildArchiveEntry(run, files, null).run, error)
       }
     },
-    files: async (id) => (await memory.files(id)) ?? archive.files(id),
+    files: async (id) => (await memoryArchive.files(id)) ?? archive.files(id),
     async rename(id, name) {
-      await Promise.all([memory.rename(id, name), archive.rename(id, name)])
+      await Promise.all([memoryArchive.rename(id, name), archive.rename(id, name)])
     },
     async remove(id) {
-      await Promise.all([memory.remove(id), archive.remove(id)])
+      await Promise.all([memoryArchive.remove(id), archive.remove(id)])
     },
   }
 }

@@ -1,7 +1,7 @@
 /*
  * The earlier runs whose curves the charts show beside the run on screen. A run is added either by
- * the user, or automatically when the next run begins. Only one summary line for each chart is kept
- * of it.
+ * the user, or automatically when the next run begins. Of each run, only one line per chart is
+ * kept: its summary line, which stands for all its workers.
  */
 
 import { getTask, type RunConfig, type Task, usesClientSampling } from '../../../engine/index.ts'
@@ -55,6 +55,7 @@ export interface EarlierRun {
    * removed automatically.
    */
   isPinned: boolean
+  /** whether a worker came or left during the run */
   workersChanged: boolean
   /** by the name of the chart */
   curves: ReadonlyMap<string, SummaryPoint[]>

@@ -25,8 +25,11 @@ export const listModelsForData = (run: DataChoice): readonly ModelName[] => getM
 export const canModelLearnFrom = (model: string, run: DataChoice): boolean =>
   listModelsForData(run).some((name) => name === model)
 
-/** `photos` is the stored name of the value `backbone`. */
-const startNames = ['cifar10', 'scratch', 'photos'] as const
+/**
+ * The values of `startFrom`. `photos` means the pretrained backbone, and users know it as
+ * `backbone`.
+ */
+const startFromValues = ['cifar10', 'scratch', 'photos'] as const
 
 /** The models for which weights trained on CIFAR-10 are available. */
 const modelsWithCifarWeights: readonly string[] = ['cnn']
@@ -83,7 +86,7 @@ type ArchitectureSettings = Parameters<typeof getModelExtras>[0] & {
   dataset: (typeof datasetNames)[number]
   classNames: string[]
   pictureSize: number
-  startFrom?: (typeof startNames)[number]
+  startFrom?: (typeof startFromValues)[number]
 }
 
 export type ModelChoice = ArchitectureSettings & Lora & { model: ModelName }
@@ -100,7 +103,10 @@ export function getModelBuildOptions(run: ModelChoice): { data: DataShape; extra
   return { data: { imageShape, classes: Math.max(2, classNames.length) }, extras }
 }
 
-/** Builds a run's model without applying the settings `personal` and `frozen`. */
+/**
+ * Builds a run's model without the settings `personal` and `frozen`, which keep some tensors from
+ * being shared or trained.
+ */
 export function buildBaseModel(run: ModelChoice, data?: DataShape): Model {
   const buildOptions = getModelBuildOptions(run)
   return buildModel(run.model, data ?? buildOptions.data, buildOptions.extras)
@@ -128,7 +134,7 @@ export const modelSettings = {
     label: 'Identity initialization',
   },
   startFrom: {
-    schema: z.enum(startNames).optional(),
+    schema: z.enum(startFromValues).optional(),
     help: 'Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained',
     group: 'Data',
     offValue: 'scratch',

@@ -37,27 +37,27 @@ export default function ClassView() {
   // Renders again as the clock ticks, because whether a worker counts as waiting depends on the
   // time.
   useLab((state) => state.nowMs)
-  const { hasPermission } = useStart()
-  const [isAssigning, setIsAssigning] = useState(false)
+  const { hasPermission: mayControlRuns } = useStart()
+  const [isAssigningRanks, setIsAssigningRanks] = useState(false)
   const [pendingAction, setPendingAction] = useState<{ id: string; action: TileAction } | null>(
     null,
   )
   if (room.phase === 'removed') return <RemovedNote />
   const isHost = isOwnTabHost(room)
-  const isControlledByHost = isLockedByOtherTab(room) && !hasPermission
+  const isControlledByHost = isLockedByOtherTab(room) && !mayControlRuns
   const tiles = buildClassTiles(room, run, metrics)
-  const shards = run?.simulation ? [] : (run?.shards ?? [])
-  const maxClassCount = Math.max(1, ...shards.flat())
-  const classNames = run ? listClassNames(run.config, shards[0]?.length ?? 0) : []
+  const classCountsByWorker = run?.simulation ? [] : (run?.shards ?? [])
+  const maxClassCount = Math.max(1, ...classCountsByWorker.flat())
+  const classNames = run ? listClassNames(run.config, classCountsByWorker[0]?.length ?? 0) : []
   const isDense = tiles.length >= MIN_TABS_FOR_DENSE_TILES
   return (
     <Stack className="class-view" gap={10} data-steered={isControlledByHost || undefined}>
       <ClassHeader
         tiles={tiles}
-        isAssigning={isHost && isAssigning}
-        onAssigningChange={setIsAssigning}
+        isAssigning={isHost && isAssigningRanks}
+        onAssigningChange={setIsAssigningRanks}
       />
-      {isHost && isAssigning ? (
+      {isHost && isAssigningRanks ? (
         <RankEditor />
       ) : (
         <ul className="tiles" data-dense={isDense || undefined} aria-label={classTexts.tabs}>
@@ -102,16 +102,17 @@ const MAX_NAMED_CLASSES = 3
 interface Props {
   tiles: ClassTile[]
   isAssigning: boolean
-  onAssigningChange(isAssigning: boolean): void
+  onAssigningChange(isAssigningRanks: boolean): void
 }
 
 /**
- * Says who controls the class and which place this tab has in it. The host also gets the controls.
+ * Says who controls the school class, and which role and shard this tab has in it. The host also
+ * gets the controls.
  */
-function ClassHeader({ tiles, isAssigning, onAssigningChange }: Props) {
+function ClassHeader({ tiles, isAssigning: isAssigningRanks, onAssigningChange }: Props) {
   const tabs = useLab((state) => state.room.tabs)
-  const locked = useLab((state) => state.room.locked)
-  const latecomers = useLab((state) => state.room.latecomers)
+  const isLocked = useLab((state) => state.room.locked)
+  const admitsLatecomers = useLab((state) => state.room.latecomers)
   const actions = useActions()
   const run = useLab((state) => state.run)
   const host = tabs.find((tab) => tab.host)
@@ -119,7 +120,7 @@ function ClassHeader({ tiles, isAssigning, onAssigningChange }: Props) {
   return (
     <>
       <div>
-        {host && <p className="dim">{describeWhoControls(host, locked)}</p>}
+        {host && <p className="dim">{describeWhoControls(host, isLocked)}</p>}
         {ownTile && (
           <p>
             {[
@@ -141,7 +142,7 @@ function ClassHeader({ tiles, isAssigning, onAssigningChange }: Props) {
               <Checkbox
                 size="xs"
                 label={classTexts.latecomers}
-                checked={latecomers}
+                checked={admitsLatecomers}
                 onChange={(event) =>
                   actions.changePlan({ latecomers: event.currentTarget.checked })
                 }
@@ -149,11 +150,11 @@ function ClassHeader({ tiles, isAssigning, onAssigningChange }: Props) {
             </Tooltip>
             <LockButton hasLabel />
             <Button
-              variant={isAssigning ? 'filled' : 'default'}
-              aria-pressed={isAssigning}
-              onClick={() => onAssigningChange(!isAssigning)}
+              variant={isAssigningRanks ? 'filled' : 'default'}
+              aria-pressed={isAssigningRanks}
+              onClick={() => onAssigningChange(!isAssigningRanks)}
             >
-              {isAssigning ? classTexts.assignDone : classTexts.assign}
+              {isAssigningRanks ? classTexts.assignDone : classTexts.assign}
             </Button>
           </Group>
         </div>
@@ -177,9 +178,9 @@ function OpenClassButton() {
   )
 }
 
-function describeWhoControls({ self, name }: ShownTab, locked: boolean): string {
-  if (self) return locked ? classTexts.hostLocked : classTexts.host
-  return locked ? classTexts.locked(name) : classTexts.open(name)
+function describeWhoControls({ self, name }: ShownTab, isLocked: boolean): string {
+  if (self) return isLocked ? classTexts.hostLocked : classTexts.host
+  return isLocked ? classTexts.locked(name) : classTexts.open(name)
 }
 
 function describeOwnRole(

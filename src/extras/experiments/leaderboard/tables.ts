@@ -17,8 +17,9 @@ import type { RunRecord } from './outcome.ts'
 import { reproducibleBackends } from './outcome.ts'
 
 /**
- * What the averaged model must reach after the last step. Earlier evaluations do not count: the
- * best of many would be partly luck, and with the length of a run, its schedule changes too.
+ * The accuracy that the averaged model must reach after the last step. Earlier evaluations do not
+ * count: the best of many would be partly luck, and a shorter run would have had another learning
+ * rate schedule.
  */
 export const TARGET_ACCURACY = 0.8
 
@@ -39,9 +40,9 @@ export const TASK = {
 } as const satisfies RunConfigInput
 
 /**
- * What an entry may choose. Every other setting has the value of the task, or else its default:
- * Dirichlet shards of equal size, no trained network to start from, one view of each test image,
- * everybody in every round. So a new setting opens no loophole before somebody adds it here.
+ * The settings that an entry may choose. Every other setting has the value of the task, or else its
+ * default: Dirichlet shards of equal size, no pretrained weights, no test-time augmentation, and
+ * all workers in every round. So a new setting opens no loophole before somebody adds it here.
  */
 const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
   ...(['model', 'layers', 'whitening', 'identityStart'] as const),
@@ -100,9 +101,9 @@ const CHECKED_ROUNDS = 32
  */
 export function isSparseGossip(config: RunConfig): boolean {
   if (findPartnerKind(config) !== 'neighbors') return false
-  const matrixAt = createMixingSchedule(config)
+  const getMixingMatrix = createMixingSchedule(config)
   const matrices = Array.from({ length: CHECKED_ROUNDS }, (_, round) =>
-    matrixAt(config.workers, round),
+    getMixingMatrix(config.workers, round),
   )
   const areLinked = (i: number, j: number) =>
     i !== j && matrices.some((W) => W[i][j] !== 0 || W[j][i] !== 0)
@@ -111,7 +112,10 @@ export function isSparseGossip(config: RunConfig): boolean {
   )
 }
 
-/** The rankings. In each, the eligible entry with the lowest `cost` comes first. */
+/**
+ * The rankings. In each, the eligible entry with the lowest `cost` comes first: the bytes sent, or
+ * the images trained on.
+ */
 export const rankingTables: readonly {
   title: string
   cost: 'bytes' | 'images'
@@ -131,15 +135,15 @@ export function listDisqualifications({
   config,
   result,
 }: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {
-  const task = parseRunConfig({ ...TASK, startFrom: 'scratch' })
-  const fixedSettings = (Object.keys(task) as (keyof RunConfig)[]).filter(
+  const taskConfig = parseRunConfig({ ...TASK, startFrom: 'scratch' })
+  const fixedSettings = (Object.keys(taskConfig) as (keyof RunConfig)[]).filter(
     (field) => !FREE_SETTINGS.includes(field),
   )
   const issues: ConfigIssue[] = fixedSettings
-    .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(task[field]))
+    .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(taskConfig[field]))
     .map((field) => ({
       field,
-      message: `got ${quoteValue(config[field])}; allowed: ${quoteValue(task[field])}`,
+      message: `got ${quoteValue(config[field])}; allowed: ${quoteValue(taskConfig[field])}`,
     }))
   if (!reproducibleBackends.includes(config.backend))
     issues.push({

@@ -25,7 +25,7 @@ export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Reco
     const finishedRuns = rowRecords.filter(({ status }) => status === 'finished')
     // A sweep that is only about the averaged model tests each local one on a single image.
     const skipsLocalTests = bestCandidate?.runs[0].config.ownModelTests === 1
-    const bytes = finishedRuns.flatMap(({ sentBytes }) =>
+    const sentBytesPerRun = finishedRuns.flatMap(({ sentBytes }) =>
       sentBytes ? sentBytes.payload + sentBytes.framing : [],
     )
     return {
@@ -47,7 +47,7 @@ export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Reco
           finishedRuns.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []),
         ),
       }),
-      sentBytes: bytes.length > 0 ? computeMean(bytes) : null,
+      sentBytes: sentBytesPerRun.length > 0 ? computeMean(sentBytesPerRun) : null,
       config: bestCandidate && toStoredConfig(bestCandidate.runs[0].config),
     }
   })
@@ -76,7 +76,7 @@ export function estimateMean(values: number[]): Estimate | null {
   const deviation = Math.sqrt(
     values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1),
   )
-  const margin = (studentT(count - 1) * deviation) / Math.sqrt(count)
+  const margin = (computeStudentTQuantile(count - 1) * deviation) / Math.sqrt(count)
   return { mean, interval: [mean - margin, mean + margin] }
 }
 
@@ -86,12 +86,12 @@ export function estimateMean(values: number[]): Estimate | null {
  */
 export function estimatePairedDifference(
   runs: readonly RunRecord[],
-  others: readonly RunRecord[],
+  otherRuns: readonly RunRecord[],
 ): (Estimate & { seeds: number }) | null {
   const getScore = (run?: RunRecord) => (run?.r2 ?? run?.accuracy)?.averaged ?? Number.NaN
-  const bySeed = new Map(others.map((run) => [run.settings.seed, run]))
+  const otherRunBySeed = new Map(otherRuns.map((run) => [run.settings.seed, run]))
   const differences = runs
-    .map((run) => getScore(run) - getScore(bySeed.get(run.settings.seed)))
+    .map((run) => getScore(run) - getScore(otherRunBySeed.get(run.settings.seed)))
     .filter(Number.isFinite)
   const estimate = estimateMean(differences)
   return estimate && { ...estimate, seeds: differences.length }
@@ -111,7 +111,7 @@ export function toRunResults(
     relativeCommunicationCost,
     relativeUnicastCost,
   } = summary
-  // With clients, this is what they would send to a server.
+  // In a run with simulated clients, `clientBytes` is what they would send to a server.
   const clientBytes = summary.clientBytes ?? null
   const { payload, framing, control } =
     clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
@@ -140,21 +140,27 @@ export function toRunResults(
 }
 
 /** The 0.975 quantiles of Student's t for 1, 2, ... degrees of freedom. */
-const T_975 = [12.7062, 4.3027, 3.1824, 2.7764, 2.5706, 2.4469, 2.3646, 2.306, 2.2622, 2.2281]
+const STUDENT_T_QUANTILES = [
+  12.7062, 4.3027, 3.1824, 2.7764, 2.5706, 2.4469, 2.3646, 2.306, 2.2622, 2.2281,
+]
 
 /**
  * Beyond the table, this uses the series 26.7.5 of Abramowitz and Stegun at the normal quantile
  * 1.96, which is exact to three decimals.
  */
-const studentT = (degrees: number) =>
-  T_975[degrees - 1] ?? 1.95996 + 2.37227 / degrees + 2.8225 / degrees ** 2 + 2.5559 / degrees ** 3
+const computeStudentTQuantile = (degreesOfFreedom: number) =>
+  STUDENT_T_QUANTILES[degreesOfFreedom - 1] ??
+  1.95996 +
+    2.37227 / degreesOfFreedom +
+    2.8225 / degreesOfFreedom ** 2 +
+    2.5559 / degreesOfFreedom ** 3
 
 /** A mean with its confidence interval: `54.3 % [52.1, 56.5]` */
 export function formatEstimate(estimate: Estimate | null): string {
   if (!estimate) return '-'
-  const percent = (fraction: number) => (100 * fraction).toFixed(1)
+  const formatAsPercent = (fraction: number) => (100 * fraction).toFixed(1)
   const { mean, interval } = estimate
-  return `${percent(mean)} %${interval ? ` [${interval.map(percent).join(', ')}]` : ''}`
+  return `${formatAsPercent(mean)} %${interval ? ` [${interval.map(formatAsPercent).join(', ')}]` : ''}`
 }
 
 /** Settings in a sentence: `algorithm gt-dsum, alpha 0.1` */
@@ -163,18 +169,21 @@ export const formatRowSettings = (settings: Settings) =>
     .map(([name, value]) => `${name} ${formatRowValue(value)}`)
     .join(', ')
 
-/** A value in a table or sentence. Only a rule can have several lines. */
+/**
+ * Formats a value for a table or a sentence. Only an update rule that the user has written can have
+ * several lines.
+ */
 export const formatRowValue = (value: string | number | boolean): string =>
   typeof value === 'string' && value.includes('\n') ? formatRuleInOneLine(value) : String(value)
 
 /** The table that is printed at the end of a sweep. */
 export function formatSweepTable(table: TableRow[]): string {
-  const names = listSettingNames(table)
+  const settingNames = listSettingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
   const averagedTitle = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
   const hasPersonalization = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
   const header = [
-    ...names,
+    ...settingNames,
     ...(isTuned ? ['tuned'] : []),
     'runs',
     averagedTitle,
@@ -195,7 +204,7 @@ export function formatSweepTable(table: TableRow[]): string {
       personalizedAccuracy = null,
       sentBytes,
     }) => [
-      ...names.map((name) => formatRowValue(settings[name] ?? '')),
+      ...settingNames.map((name) => formatRowValue(settings[name] ?? '')),
       ...(isTuned ? [tuned ? formatRowSettings(tuned) : '-'] : []),
       `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
       formatEstimate(r2 ?? accuracy),

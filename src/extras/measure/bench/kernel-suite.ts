@@ -15,6 +15,7 @@ export interface KernelRow extends KernelTime {
 }
 
 export interface KernelResult {
+  /** The name of the GPU, or null without one. */
   adapter: string | null
   /** The device's GFLOP/s with multiply-adds alone: the best result over all models. */
   peakGflops: number
@@ -37,9 +38,13 @@ export async function benchKernels(
   const profiles = []
   for (const model of models) {
     reportProgress(`${model}: timing its kernels`)
-    const { port, close } = await host.open()
+    const { port: benchFunctions, close } = await host.open()
     try {
-      profiles.push({ model, batch, ...(await port.profile(engine, model, batch, seconds)) })
+      profiles.push({
+        model,
+        batch,
+        ...(await benchFunctions.profile(engine, model, batch, seconds)),
+      })
     } finally {
       await close()
     }

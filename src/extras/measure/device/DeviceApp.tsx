@@ -56,17 +56,20 @@ export function DeviceApp() {
 const describeDevice = () =>
   `${describeBrowser(navigator.userAgent)}, ${navigator.hardwareConcurrency} cores`
 
-/** Counts the finished speed measurements. `share` also includes the profiling of each model. */
+/**
+ * Counts the finished speed measurements. `share` is the fraction of all work that is done, which
+ * also includes profiling each model to find its bottlenecks (`limits`).
+ */
 function countProgress(speed: DeviceSpeed | null) {
-  const speeds = speed?.models.flatMap(({ engines }) => engines) ?? []
-  const doneCount = speeds.filter(
+  const engineSpeeds = speed?.models.flatMap(({ engines }) => engines) ?? []
+  const doneCount = engineSpeeds.filter(
     ({ imagesPerSecond, problem }) => imagesPerSecond !== null || problem !== null,
   ).length
   const profiledCount = speed?.models.filter((model) => model.limits).length ?? 0
   return {
     doneCount,
-    totalCount: speeds.length,
-    share: speed ? (doneCount + profiledCount) / (speeds.length + speed.models.length) : 0,
+    totalCount: engineSpeeds.length,
+    share: speed ? (doneCount + profiledCount) / (engineSpeeds.length + speed.models.length) : 0,
   }
 }
 
@@ -111,7 +114,7 @@ function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
                     (bestSpeed > 0 && engineSpeed.imagesPerSecond === bestSpeed) || undefined
                   }
                 >
-                  <Speed {...engineSpeed} />
+                  <SpeedCell {...engineSpeed} />
                 </td>
               ))}
             </tr>
@@ -131,7 +134,7 @@ function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
   )
 }
 
-function Speed({ imagesPerSecond, problem, tested: hasPassedSelfTest }: EngineSpeed) {
+function SpeedCell({ imagesPerSecond, problem, tested: hasPassedSelfTest }: EngineSpeed) {
   if (problem !== null) return texts.failed
   if (imagesPerSecond === null) return '…'
   return (

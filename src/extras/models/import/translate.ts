@@ -43,21 +43,24 @@ const operators = new Map(
   }),
 )
 
-/** The limit for all folded constants together. */
+/** The largest number of values in all constants together that constant folding may read. */
 const MAX_FOLDED_VALUES = 20_000_000
 /** How many nodes an error names for each unsupported operator. */
 const MAX_LISTED_NODES = 3
 const MAX_LISTED_OPERATORS = 50
 const MAX_RANK = 8
 
-/** @throws LabError `model` whose message lacks its subject, the file's name */
+/**
+ * Returns the steps, the tensors that were created for constants, and notes for the user.
+ * @throws LabError `model`, whose message is a phrase before which the caller puts the file's name
+ */
 export function translateOnnxGraph(
   file: OnnxFile,
   input: ModelInput,
-  output: string,
+  outputName: string,
   facts: TrainingFacts,
 ) {
-  const nodes = findNeededNodes(removeBatchStatistics(file.nodes), output)
+  const nodes = findNeededNodes(removeBatchStatistics(file.nodes), outputName)
   checkOperators(nodes, input.name)
   const translation: Translation = {
     writer: new StepWriter(input.image),
@@ -65,19 +68,19 @@ export function translateOnnxGraph(
     facts,
     createdTensors: [],
   }
-  const values = new Map<string, Value>([[input.name, toActivation(input.view)]])
+  const valueByName = new Map<string, Value>([[input.name, toActivation(input.view)]])
   const initializers = new Map(file.initializers.map((tensor) => [tensor.name, tensor]))
-  const consumersByName = new Map<string, string[]>()
+  const consumerOpsByName = new Map<string, string[]>()
   for (const { op, inputs } of nodes)
-    for (const name of inputs) appendToList(consumersByName, name, op)
-  let foldedValues = 0
+    for (const name of inputs) appendToList(consumerOpsByName, name, op)
+  let foldedValueCount = 0
   const lookUpValue = (name: string): Value => {
     const tensor = initializers.get(name)
-    const value = values.get(name) ?? (tensor && readInitializer(tensor, facts))
+    const value = valueByName.get(name) ?? (tensor && readInitializer(tensor, facts))
     if (!value) throw createImportError(`takes ${quoteValue(name)}, which is not known`)
     // Every use of a constant counts, because reading it takes as long as computing it.
-    foldedValues += value.kind === 'constant' ? value.values.length : 0
-    if (foldedValues > MAX_FOLDED_VALUES)
+    foldedValueCount += value.kind === 'constant' ? value.values.length : 0
+    if (foldedValueCount > MAX_FOLDED_VALUES)
       throw createImportError(`is beyond the limit of ${MAX_FOLDED_VALUES} values in constants`)
     return value
   }
@@ -85,11 +88,13 @@ export function translateOnnxGraph(
     withErrorSubject(`the node ${quoteValue(node.name)} (${truncateText(node.op)})`, () => {
       const inputs = node.inputs.map((name) => (name === '' ? undefined : lookUpValue(name)))
       const result = translateNode(
-        new NodeContext(node, inputs, consumersByName.get(node.outputs[0]) ?? [], translation),
+        new NodeContext(node, inputs, consumerOpsByName.get(node.outputs[0]) ?? [], translation),
       )
-      for (const [i, value] of [result].flat().entries()) values.set(node.outputs[i], value)
+      for (const [i, value] of [result].flat().entries()) valueByName.set(node.outputs[i], value)
     })
-  const steps = withErrorSubject('its output', () => finishSteps(lookUpValue(output), translation))
+  const steps = withErrorSubject('its output', () =>
+    finishSteps(lookUpValue(outputName), translation),
+  )
   return { steps, createdTensors: translation.createdTensors, notes: [...translation.notes] }
 }
 
@@ -142,10 +147,10 @@ function readInitializer(tensor: OnnxTensor, { stateDictNames, isFrozen }: Train
  * without running statistics.
  */
 function removeBatchStatistics(nodes: OnnxNode[]): OnnxNode[] {
-  const producers = new Map(nodes.map(({ op, outputs }) => [outputs[0], op]))
+  const producerOpByName = new Map(nodes.map(({ op, outputs }) => [outputs[0], op]))
   // A BatchNormalization has the inputs x, scale, bias, mean and variance.
   const lacksRunningStatistics = ({ op, inputs }: OnnxNode) =>
-    op === 'BatchNormalization' && producers.get(inputs[3]) === 'ReduceMean'
+    op === 'BatchNormalization' && producerOpByName.get(inputs[3]) === 'ReduceMean'
   return nodes.map((node) =>
     lacksRunningStatistics(node) ? { ...node, inputs: node.inputs.slice(0, 3) } : node,
   )
@@ -155,8 +160,8 @@ function removeBatchStatistics(nodes: OnnxNode[]): OnnxNode[] {
  * Throws an error that names all unsupported operators at once, so that the user need not find them
  * one export after the other.
  */
-function checkOperators(nodes: OnnxNode[], input: string): void {
-  const imageDependentNames = new Set([input])
+function checkOperators(nodes: OnnxNode[], inputName: string): void {
+  const imageDependentNames = new Set([inputName])
   const nodesByUnknownOperator = new Map<string, string[]>()
   for (const { op, name, inputs, outputs } of nodes) {
     const dependsOnImages =
@@ -192,11 +197,11 @@ function finishSteps(output: Value, translation: Translation): GraphStep[] {
     [],
     translation,
   ).getActivation(0)
-  const classes = computeProduct(getViewShape(logits).slice(1))
-  if (!logits.axes[0]?.every(isBatchDimension) || (getViewShape(logits)[1] ?? 1) !== classes)
+  const classCount = computeProduct(getViewShape(logits).slice(1))
+  if (!logits.axes[0]?.every(isBatchDimension) || (getViewShape(logits)[1] ?? 1) !== classCount)
     throw createImportError(`has the shape [${getViewShape(logits)}]; allowed: [batch, classes]`)
-  if (classes > 1)
-    return writer.extractSteps(writer.reshape(writer.moveInnermost(logits, [1]).wire, [classes]))
+  if (classCount > 1)
+    return writer.extractSteps(writer.reshape(writer.moveInnermost(logits, [1]).wire, [classCount]))
   const lastStep = writer.getStep(writer.skipReshape(logits.wire))
   const isSigmoid = lastStep?.op === 'activation' && lastStep.fn === 'sigmoid'
   if (isSigmoid)

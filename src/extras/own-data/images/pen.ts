@@ -3,7 +3,10 @@
  * code, so that a model gets the same kind of image everywhere.
  */
 
-/** Points from 0 to 1, from left to right and from top to bottom. */
+/**
+ * The points of one pen stroke. Coordinates go from 0 to 1, from left to right and from top to
+ * bottom.
+ */
 export type Stroke = readonly (readonly [x: number, y: number])[]
 
 const PAPER_GRAY = 255

@@ -15,20 +15,13 @@ export function scaleImageAsInVersion5(
   [rows, columns, channels]: ImageShape,
 ): Uint8Array {
   const bytesPerPixel = data.length / (width * height)
-  const scale = Math.min(height / rows, width / columns)
+  const sourcePixelsPerPixel = Math.min(height / rows, width / columns)
   // Returns the range of source pixels that one target pixel covers along an axis.
   const findSourceRange = (index: number, targetSize: number, sourceSize: number) => {
-    const start = Math.floor((sourceSize - scale * targetSize) / 2 + index * scale)
-    return [
-      start,
-      Math.min(
-        sourceSize,
-        Math.max(
-          start + 1,
-          Math.floor((sourceSize - scale * targetSize) / 2 + (index + 1) * scale),
-        ),
-      ),
-    ]
+    const cropMargin = (sourceSize - sourcePixelsPerPixel * targetSize) / 2
+    const start = Math.floor(cropMargin + index * sourcePixelsPerPixel)
+    const nextStart = Math.floor(cropMargin + (index + 1) * sourcePixelsPerPixel)
+    return [start, Math.min(sourceSize, Math.max(start + 1, nextStart))]
   }
   const scaledImage = new Uint8Array(rows * columns * channels)
   for (let pixel = 0; pixel < rows * columns; pixel++) {

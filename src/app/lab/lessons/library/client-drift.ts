@@ -8,6 +8,7 @@
 import type { LessonInput } from '../schema.ts'
 import { createCifarEdition } from './on-cifar.ts'
 
+/** Without momentum (beta 0), D-SUM is local SGD that averages after every `localSteps` steps. */
 const configureDSum = (localSteps: number) => ({ algorithm: { id: 'd-sum', beta: 0, localSteps } })
 
 export const clientDriftLesson: LessonInput = {

@@ -31,7 +31,8 @@ export function ChartLines({ rows, lines, frame }: Props) {
   const listPoints = (key: string) => rows.map((row) => frame.toPixels(row.x, row[key]))
   const pointsByLine = lines.map(({ key, hasSeedBand, sparse, mayLeavePlot }) => {
     if (!hasSeedBand && !sparse && !mayLeavePlot) return listPoints(key)
-    // These lines connect the values that they have, instead of showing gaps.
+    // Means over seeds, sparse lines and lines that may leave the plot connect the values that they
+    // have, instead of showing gaps.
     const definedPoints = listPoints(key).filter((point) => point !== null)
     return mayLeavePlot ? cutAtTop(definedPoints, frame) : definedPoints
   })

@@ -28,8 +28,8 @@ const PART_BYTES = 16 * 2 ** 20
 
 /**
  * Transfers the files of runs between machines: to the one that collects the results, or to one
- * that continues a run. Files go through the queue's database, so the machines need no shared disk.
- * Only new metrics are sent each time.
+ * that continues a run. Files go through the database of the sweep's queue, so the machines need no
+ * shared disk. Only new metrics are sent each time. A `key` identifies a run by its settings.
  */
 export class ArtifactTransfer {
   /** how much of each run's metrics is in the database, and in how many parts */
@@ -50,12 +50,16 @@ export class ArtifactTransfer {
 
   /** Sends the results of a run that is over. A run that failed early has no files. */
   async sendResults(key: string, folder: string): Promise<void> {
-    const metrics = await stat(path.join(folder, METRICS_FILE)).catch(() => null)
+    const metricsFileStats = await stat(path.join(folder, METRICS_FILE)).catch(() => null)
     const modelFiles = [MODEL_FILE, STATE_DICT_FILE].filter((name) =>
       existsSync(path.join(folder, name)),
     )
-    if (metrics)
-      await this.send(key, folder, metrics.size, [...modelFiles, 'config.json', 'summary.json'])
+    if (metricsFileStats)
+      await this.send(key, folder, metricsFileStats.size, [
+        ...modelFiles,
+        'config.json',
+        'summary.json',
+      ])
   }
 
   /**
@@ -93,12 +97,17 @@ export class ArtifactTransfer {
 
   /** Stores the weights of an imported model for all machines, under their hash. */
   async sendWeights(values: Float32Array): Promise<void> {
-    const key = hashWeights(values).slice(0, 32)
+    const weightsKey = hashWeights(values).slice(0, 32)
     const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
     for (let offset = 0; offset < bytes.length; offset += PART_BYTES)
       await this.database.query(
         'insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4) on conflict do nothing',
-        [key, WEIGHTS_FILE_NAME, offset / PART_BYTES, bytes.subarray(offset, offset + PART_BYTES)],
+        [
+          weightsKey,
+          WEIGHTS_FILE_NAME,
+          offset / PART_BYTES,
+          bytes.subarray(offset, offset + PART_BYTES),
+        ],
       )
   }
 
@@ -167,13 +176,17 @@ async function insertPart(
   ])
 }
 
-async function readCompressedParts(name: string, from: number, to: number): Promise<Buffer[]> {
+async function readCompressedParts(
+  filePath: string,
+  startByte: number,
+  endByte: number,
+): Promise<Buffer[]> {
   const parts: Buffer[] = []
-  const file = await open(name)
+  const file = await open(filePath)
   try {
-    for (let start = from; start < to; start += PART_BYTES) {
+    for (let start = startByte; start < endByte; start += PART_BYTES) {
       const { buffer, bytesRead } = await file.read(
-        Buffer.alloc(Math.min(PART_BYTES, to - start)),
+        Buffer.alloc(Math.min(PART_BYTES, endByte - start)),
         { position: start },
       )
       parts.push(await promisify(gzip)(buffer.subarray(0, bytesRead)))

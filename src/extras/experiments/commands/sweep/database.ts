@@ -12,7 +12,8 @@ import { logIgnored } from '../../../../engine/index.ts'
 import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
 
 /**
- * Executes one statement with values, or several without. Resolves with the rows of the last one.
+ * Executes one SQL statement with bound values, or several statements without values. Resolves with
+ * the rows of the last statement.
  */
 // biome-ignore lint/suspicious/noExplicitAny: the type of a row depends on the statement
 export type Query = <Row = any>(text: string, values?: unknown[]) => Promise<Row[]>
@@ -37,7 +38,7 @@ export class QueueError extends Error {
  * @throws QueueError if another process uses the folder
  */
 export async function openEmbedded(folder: string): Promise<Database> {
-  const release = await acquireLockFile(`${folder}.lock`)
+  const releaseLock = await acquireLockFile(`${folder}.lock`)
   const { PGlite } = await import('@electric-sql/pglite')
   if (!existsSync(folder)) await copyEmptyDatabase(folder)
   // A damaged database is replaced. It only contains the queue, which is filled again; results are
@@ -63,12 +64,12 @@ export async function openEmbedded(folder: string): Promise<Database> {
       ),
     async close() {
       await database.close()
-      await release()
+      await releaseLock()
     },
   }
 }
 
-const TOUCH_MS = 10_000
+const LOCK_TOUCH_INTERVAL_MS = 10_000
 /**
  * If a lock file has not been touched for this long, its process is gone. This also works for
  * processes on other machines.
@@ -102,7 +103,7 @@ async function acquireLockFile(file: string): Promise<() => Promise<void>> {
       void utimes(file, new Date(), new Date()).catch(
         logIgnored('sweep', 'renewing the database’s lock'),
       ),
-    TOUCH_MS,
+    LOCK_TOUCH_INTERVAL_MS,
   )
   timer.unref()
   return async () => {
@@ -134,7 +135,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** The longest pause between two attempts to reach a server again. */
-const MAX_PAUSE_MS = 30_000
+const MAX_RETRY_DELAY_MS = 30_000
 const MAX_ATTEMPTS = 120
 
 /**
@@ -188,22 +189,23 @@ export async function openServer(url: string): Promise<Database> {
 }
 
 async function retryWhileDisconnected<Result>(action: () => Promise<Result>): Promise<Result> {
-  for (let tries = 1; ; tries++)
+  for (let attempt = 1; ; attempt++)
     try {
       return await action()
     } catch (error) {
       if (!isConnectionLost(error)) throw error
-      if (tries === MAX_ATTEMPTS)
+      if (attempt === MAX_ATTEMPTS)
         throw new QueueError(
           `the database of the queue has been away for an hour (${describeFailure(error)})`,
         )
-      await setTimeout(Math.min(MAX_PAUSE_MS, 500 * 2 ** tries))
+      await setTimeout(Math.min(MAX_RETRY_DELAY_MS, 500 * 2 ** attempt))
     }
 }
 
 function isConnectionLost(error: unknown): boolean {
   const { code = '', message = '' } = error as { code?: string; message?: string }
-  // Classes 08 and 57P: connection exceptions, and a server that shuts down or starts.
+  // PostgreSQL's error codes that begin with 08 are connection exceptions, and those with 57P come
+  // from a server that shuts down or starts.
   return (
     /^(08|57P|ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)/.test(code) ||
     /^Connection terminated/.test(message)

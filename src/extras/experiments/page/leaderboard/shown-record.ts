@@ -15,7 +15,10 @@ import type { FinishedRun, RunRecord, Verdict } from '../../leaderboard/outcome.
 export interface OpenedRecord {
   kind: 'opened'
   record: RunRecord
-  /** `running` begins with hashing the data set, and ends with the run */
+  /**
+   * The stage of the check, which repeats the record's run, or its verdict. The stage `running`
+   * begins with hashing the data set, and ends with the run.
+   */
   check: 'waiting' | 'running' | 'stopped' | Verdict
 }
 
@@ -36,6 +39,7 @@ useRecord.subscribe(
 
 export const closeRecord = (): void => useRecord.setState({ shown: null })
 
+/** Shows the form with which the user saves a finished run as a record. */
 export function askForRecord(
   { id, simulated, config, backends, end, from }: StoredRun,
   metrics: MetricsStore,

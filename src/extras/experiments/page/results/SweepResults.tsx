@@ -16,8 +16,8 @@ import { listColumns, SweepTable } from './SweepTable.tsx'
 import { resultTexts as texts } from './texts.ts'
 
 /**
- * What a comparison has shown: whether its seeds decide it, its plots and its table. The plots
- * follow the table's order and filter.
+ * Shows the results of a comparison: whether the best row is significantly ahead over the seeds,
+ * the plots and the table. The plots follow the table's order and filter.
  */
 export function SweepResults({
   name,
@@ -29,7 +29,7 @@ export function SweepResults({
   /** whether the fields to filter and sort are shown from the start */
   hasTools?: boolean
 }) {
-  const [showsTools, setShowsTools] = useState(hasTools)
+  const [showsFilterFields, setShowsFilterFields] = useState(hasTools)
   const [sortOrder, setSortOrder] = useState({ column: 'row', descending: false })
   const [filter, setFilter] = useState('')
   const [targetText, setTargetText] = useState('')
@@ -45,12 +45,12 @@ export function SweepResults({
   const verdict = [describeWinner(matchingCurves), warnOfUnequalConditions(matchingCurves)]
     .filter(Boolean)
     .join(' ')
-  const toolsButton = (
-    <button type="button" className="plain run-buttons" onClick={() => setShowsTools(true)}>
+  const showFiltersButton = (
+    <button type="button" className="plain run-buttons" onClick={() => setShowsFilterFields(true)}>
       {texts.tools}
     </button>
   )
-  const toolFields = (
+  const filterFields = (
     <Group gap={8} align="start" className="run-buttons">
       <TextInput
         type="search"
@@ -86,14 +86,14 @@ export function SweepResults({
       <Card
         title={texts.table}
         help={texts.tableHelp}
-        legend={showsTools ? toolFields : toolsButton}
+        legend={showsFilterFields ? filterFields : showFiltersButton}
         empty={sortedCurves.length === 0 && texts.noRows}
       >
         <SweepTable
           columns={columns}
           curves={sortedCurves}
           order={sortOrder}
-          onOrder={showsTools ? setSortOrder : null}
+          onOrder={showsFilterFields ? setSortOrder : null}
         />
       </Card>
     </>

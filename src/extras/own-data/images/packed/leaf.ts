@@ -1,6 +1,6 @@
 /*
- * LEAF's JSON (Caldas et al. 2018), as for FEMNIST: `user_data` has each user's gray, square images
- * in `x`, as flat lists, and their labels in `y`.
+ * Reads LEAF's JSON (Caldas et al. 2018), as for FEMNIST: `user_data` has each user's gray, square
+ * images in `x`, as flat lists, and their labels in `y`.
  */
 
 import { decodeText, quoteValue, TextError, truncateText } from '../../../../engine/index.ts'
@@ -16,7 +16,7 @@ import {
 /** V8 cannot hold a longer string. */
 const MAX_FILE_BYTES = 500_000_000
 
-export const readLeaf: PackedReader = async (file, reserve) => {
+export const readLeaf: PackedReader = async (file, reserveWithinLimits) => {
   if (file.content.size > MAX_FILE_BYTES)
     throw new TextError(`has ${file.content.size} bytes; allowed: ${MAX_FILE_BYTES}`)
   const { user_data: data } = JSON.parse(decodeText(await readPackedBytes(file)))
@@ -27,24 +27,24 @@ export const readLeaf: PackedReader = async (file, reserve) => {
       const [x, y] = [userData?.x, userData?.y]
       if (!Array.isArray(x) || !Array.isArray(y))
         throw new TextError(`has no lists x and y for ${truncateText(user)}`)
-      reserve({ images: x.length })
+      reserveWithinLimits({ images: x.length })
       return { user, x, labels: toLabelNames(x.length, `y of ${truncateText(user)}`, y) }
     },
   )
-  const rows: number[][] = users.flatMap(({ x }) => x)
-  if (rows.length === 0) return []
-  const pixelCount = rows[0]?.length
-  const side = Math.sqrt(pixelCount)
-  const invalidIndex = rows.findIndex(
-    (row) => !Array.isArray(row) || row.length !== pixelCount || !Number.isInteger(side),
+  const flatImages: number[][] = users.flatMap(({ x }) => x)
+  if (flatImages.length === 0) return []
+  const pixelCount = flatImages[0]?.length
+  const sideLength = Math.sqrt(pixelCount)
+  const invalidIndex = flatImages.findIndex(
+    (row) => !Array.isArray(row) || row.length !== pixelCount || !Number.isInteger(sideLength),
   )
   if (invalidIndex >= 0)
     throw new TextError(
-      `has ${quoteValue(rows[invalidIndex])} in x; allowed: gray, square images of one size, as flat lists of pixels like FEMNIST's`,
+      `has ${quoteValue(flatImages[invalidIndex])} in x; allowed: gray, square images of one size, as flat lists of pixels like FEMNIST's`,
     )
-  reserve({ bytes: rows.length * pixelCount })
-  const values = new Float64Array(rows.length * pixelCount)
-  for (const [i, row] of rows.entries()) {
+  reserveWithinLimits({ bytes: flatImages.length * pixelCount })
+  const values = new Float64Array(flatImages.length * pixelCount)
+  for (const [i, row] of flatImages.entries()) {
     const nonNumber = row.find((value) => typeof value !== 'number')
     if (nonNumber !== undefined)
       throw new TextError(`has the value ${nonNumber} in x; allowed: pixels, as finite numbers`)
@@ -52,7 +52,14 @@ export const readLeaf: PackedReader = async (file, reserve) => {
   }
   const labels = users.flatMap(({ labels }) => labels)
   const owners = users.flatMap(({ user, x }) => x.map(() => user))
-  return [{ labels, owners, ...quantizeImages(values, [rows.length, side, side]), notes: [] }]
+  return [
+    {
+      labels,
+      owners,
+      ...quantizeImages(values, [flatImages.length, sideLength, sideLength]),
+      notes: [],
+    },
+  ]
 }
 
 /**
@@ -60,20 +67,20 @@ export const readLeaf: PackedReader = async (file, reserve) => {
  * files would not fit into memory.
  */
 function quantizeImages(
-  numbers: Float64Array,
+  pixelValues: Float64Array,
   shape: number[],
 ): Pick<PackedImages, 'extent' | 'readImage'> {
-  const extent = measureExtent('x', numbers)
-  const [low, high] = inferPixelRange([extent]).range
+  const valueExtent = measureExtent('x', pixelValues)
+  const [low, high] = inferPixelRange([valueExtent]).range
   const toByte = (value: number) => (255 / (high - low)) * (value - low)
-  const values = new Uint8ClampedArray(numbers.length)
-  for (let i = 0; i < values.length; i++) values[i] = Math.round(toByte(numbers[i]))
+  const values = new Uint8ClampedArray(pixelValues.length)
+  for (let i = 0; i < values.length; i++) values[i] = Math.round(toByte(pixelValues[i]))
   const { readImage } = viewArrayAsImages(
     { name: 'x', values, shape, isFortranOrder: false },
     'NHW',
   )
   return {
-    extent,
+    extent: valueExtent,
     readImage: (position, [black, white]) => readImage(position, [toByte(black), toByte(white)]),
   }
 }

@@ -10,6 +10,7 @@ import { getStoredImageShape } from '../../images/own-images.ts'
 import { startThread } from '../threads.ts'
 
 export type BackboneState =
+  /** `unasked` means that nothing has needed the backbone yet */
   | { phase: 'unasked' | 'ready' }
   /** `totalBytes` is 0 until a download begins */
   | { phase: 'loading'; loadedBytes: number; totalBytes: number }
@@ -34,14 +35,14 @@ export const embeddingByImage = new WeakMap<Uint8Array, Uint8Array>()
 /** Copies of images at the backbone's resolution, which are kept only until they are embedded. */
 export const highResolutionByImage = new WeakMap<Uint8Array, Uint8Array>()
 
-let opening: Promise<ReturnType<typeof startThread>> | null = null
+let backboneThreadPromise: Promise<ReturnType<typeof startThread>> | null = null
 
 /**
  * Resolves with the backbone's thread when it is ready. After a failure, the next call tries again.
  */
 export function openBackboneThread(): Promise<ReturnType<typeof startThread>> {
-  opening ??= loadInThread()
-  return opening
+  backboneThreadPromise ??= loadInThread()
+  return backboneThreadPromise
 }
 
 async function loadInThread() {
@@ -58,7 +59,7 @@ async function loadInThread() {
 
 function failBackbone(thread: ReturnType<typeof startThread>, error: unknown): never {
   thread.end()
-  opening = null
+  backboneThreadPromise = null
   useBackbone.setState({ backboneState: { phase: 'missing', reason: getErrorMessage(error) } })
   throw error
 }

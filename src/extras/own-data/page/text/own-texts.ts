@@ -1,6 +1,6 @@
 /*
  * The store of the texts that the user has typed or added as files in this tab. They never leave
- * it. For training, they are cut into passages: tokenized sequences of fixed length.
+ * the tab. For training, they are cut into passages: tokenized sequences of fixed length.
  */
 
 import { create } from 'zustand'
@@ -173,16 +173,16 @@ const getFilePath = (file: File & { path?: string }) =>
 function makeUniqueName(name: string, others: readonly AddedText[]): string {
   const [, stem, extension] = /^(.*?)(\.[^./]*)?$/s.exec(name) ?? ['', name, '']
   let uniqueName = name
-  for (let number = 2; others.some((other) => other.name === uniqueName); number++)
-    uniqueName = `${stem} (${number})${extension ?? ''}`
+  for (let suffixNumber = 2; others.some((other) => other.name === uniqueName); suffixNumber++)
+    uniqueName = `${stem} (${suffixNumber})${extension ?? ''}`
   return uniqueName
 }
 
 /**
- * Returns the examples from which this tab's worker learns. Their authors are unknown, so all have
- * the same label.
+ * Returns the examples from which this tab's worker learns. The field `images` holds the passages.
+ * A label would name the author, but the authors are unknown, so all examples have the same label.
  */
 export function buildOwnTextExamples(): Examples {
-  const images = splitIntoPassages(concatTexts(useOwnTexts.getState()))
-  return { images, labels: new Uint8Array(images.length / PASSAGE_BYTES) }
+  const passageBytes = splitIntoPassages(concatTexts(useOwnTexts.getState()))
+  return { images: passageBytes, labels: new Uint8Array(passageBytes.length / PASSAGE_BYTES) }
 }

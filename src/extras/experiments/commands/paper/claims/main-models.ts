@@ -1,3 +1,10 @@
+/*
+ * Compares the algorithms on ResNet20 and the ViT. UMP is the paper on the Unified Momentum-based
+ * Paradigm, which introduces D-SUM and GT-DSUM. A row is one configuration in the table of results.
+ * A comparison expects the accuracy of the `plus` row minus that of the `minus` row to be at least
+ * `minPoints`.
+ */
+
 import type { Claim, Comparison, RowSelector, Sweep } from '../claim.ts'
 
 const sharedSettings = {
@@ -15,8 +22,20 @@ const resnetSettings = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512
  * The middle learning rate of each family of algorithms. Tuning tries half, once and twice this
  * rate, and extends the grid if the best one is at its edge.
  */
-const resnetRates = { momentum: 0.08, compressed: 0.04, quasiGlobal: 0.04, sgd: 0.3, muon: 0.015 }
-const vitRates = { momentum: 0.05, compressed: 0.1, quasiGlobal: 0.025, sgd: 0.2, muon: 0.003 }
+const resnetLearningRates = {
+  momentum: 0.08,
+  compressed: 0.04,
+  quasiGlobal: 0.04,
+  sgd: 0.3,
+  muon: 0.015,
+}
+const vitLearningRates = {
+  momentum: 0.05,
+  compressed: 0.1,
+  quasiGlobal: 0.025,
+  sgd: 0.2,
+  muon: 0.003,
+}
 
 const tasks = [
   {
@@ -24,22 +43,30 @@ const tasks = [
     partition: 'dirichlet',
     base: resnetSettings,
     maxSeeds: 3,
-    rates: resnetRates,
+    rates: resnetLearningRates,
   },
   {
     model: 'resnet20-bn',
     partition: 'iid',
     base: resnetSettings,
     maxSeeds: 1,
-    rates: { ...resnetRates, compressed: 0.32, muon: 0.03 },
+    rates: { ...resnetLearningRates, compressed: 0.32, muon: 0.03 },
   },
-  { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: vitRates },
+  {
+    model: 'vit',
+    partition: 'dirichlet',
+    base: { epochs: 2 },
+    maxSeeds: 1,
+    rates: vitLearningRates,
+  },
 ]
 
 /** Returns the steps of one epoch, which are fewer with Muon's larger batches. */
 const countStepsPerEpoch = (family: string) => (family === 'muon' ? 195 : 784)
 
-const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' | 'base'>>)[] = [
+const rows: ({ family: keyof typeof resnetLearningRates } & Partial<
+  Pick<Sweep, 'axes' | 'base'>
+>)[] = [
   { family: 'momentum', axes: { algorithm: 'gt-dsum', 'algorithm.trackingStrength': [1, 0] } },
   { family: 'momentum', axes: { algorithm: ['d-sum', 'pr-sgd-m'] } },
   { family: 'compressed', axes: { algorithm: ['gmc', 'gmc-plus'] } },
@@ -70,7 +97,7 @@ const selectGtDsumRow = (strength: number) => ({
 })
 
 /**
- * The three papers' algorithms, the lab's own and the baselines on the two main models, with equal
+ * The published algorithms, the lab's own and the baselines on the two main models, with equal
  * length and tuning.
  */
 export const mainModels: Claim = {
@@ -90,6 +117,7 @@ export const mainModels: Claim = {
         },
         axes: { model, partition, ...row.axes },
         tune: { learningRate: [0.5, 1, 2].map((factor) => factor * rates[row.family]) },
+        /** The runs that choose the learning rate have this fraction of the full length. */
         trialLength: 0.125,
         maxSeeds,
       })),
