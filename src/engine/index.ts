@@ -398,6 +398,7 @@ export {
   getAlgorithmWithCompression,
   getMaxSplitExamples,
   getQuickEvaluationSizes,
+  hasQuickEvaluations,
   usesCompressor,
 } from './settings/rounds.ts'
 export { getRunPartition } from './settings/run-partition.ts'

@@ -10,6 +10,7 @@ import {
   findAlgorithm,
   findMinimalChoices,
   findUserData,
+  hasQuickEvaluations,
   isSettingKept,
   isText,
   joinNames,
@@ -185,7 +186,7 @@ export function isFieldShown(path: string, draft: Draft, isSimulated: boolean): 
   // choosing that default is a deliberate choice that the form must show.
   if (
     path === 'trainerVersion' &&
-    (config.freezeBatchNorm > 0 || config.quickEvaluations) &&
+    (config.freezeBatchNorm > 0 || hasQuickEvaluations(config)) &&
     path in draft &&
     !unused.has(path)
   )

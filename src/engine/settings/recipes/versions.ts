@@ -8,6 +8,7 @@ import type { SettingNote } from '../errors.ts'
 import { needsBalancedGroups } from '../fields/data.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { toDocumentedName } from '../paths.ts'
+import { hasQuickEvaluations } from '../rounds.ts'
 import { getRunBehavior } from '../versions/behavior.ts'
 import { freezesBatchNorm, isCompleteConfig } from '../versions/versions.ts'
 import type { StageInput, StageLayers } from './stage.ts'
@@ -33,7 +34,7 @@ export function selectNewestBehavior({ versionRules, run, choices }: StageInput)
   if (isCompleteConfig(choices)) return []
   const foldsBatchNorm = versionRules.foldsBatchNorm && freezesBatchNorm(run)
   const balancesGroups = versionRules.balancesGroups && needsBalancedGroups(run)
-  const evaluatesCheaply = versionRules.evaluatesCheaply && run.quickEvaluations
+  const evaluatesCheaply = versionRules.evaluatesCheaply && hasQuickEvaluations(run)
   return [
     foldsBatchNorm && { origin: 'model', values: { trainerVersion: 8 } },
     evaluatesCheaply && { origin: 'recipe', values: { trainerVersion: 9 } },

@@ -30,6 +30,7 @@ import {
   type RecipeName,
   slowNetworkSettings,
 } from '../recipes/named.ts'
+import { hasQuickEvaluations } from '../rounds.ts'
 import type { ResolvedSettings, ResolveOptions } from '../types.ts'
 import { getRunBehavior } from './behavior.ts'
 import type { VersionRules } from './version-rules.ts'
@@ -81,7 +82,7 @@ export const isConfigVersion = (version: unknown): version is number =>
 
 /** Whether `trainerVersion` can make a difference. */
 const dependsOnTrainerVersion = (run: RunConfig) =>
-  differsFromTrainerVersion6(run) || freezesBatchNorm(run) || run.quickEvaluations
+  differsFromTrainerVersion6(run) || freezesBatchNorm(run) || hasQuickEvaluations(run)
 
 export const freezesBatchNorm = (run: RunConfig): boolean =>
   run.freezeBatchNorm > 0 && !hasOwnLayersWithoutBatchNorm(run)
