@@ -1,6 +1,6 @@
 /*
- * A *race*: a button that trains the runs that a paper compares in this tab, and the chart in which
- * their curves grow.
+ * A *race* trains, in this tab, the runs that a paper compares. This file has the button that
+ * starts a race, and the chart in which the runs' curves grow.
  */
 
 import { Button } from '@mantine/core'

@@ -36,6 +36,7 @@ type XVariable = 'workers' | 'period'
 
 interface Props {
   byWorkers: readonly SpeedupSeries[]
+  /** the series that are plotted against the period */
   byInterval: readonly SpeedupSeries[]
 }
 

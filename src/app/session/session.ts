@@ -56,7 +56,7 @@ import { keepScreenOn } from './screen-lock.ts'
 import { loadSettings } from './settings.ts'
 
 /**
- * Joins the room, starts the training worker, and connects both with the store. Must be called only
+ * Joins the room, starts the training thread, and connects both with the store. Must be called only
  * once per page.
  */
 export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Session> {
@@ -129,7 +129,7 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
 }
 
 /**
- * Starts the training worker of an embedded page, which simulates all its workers. Must be called
+ * Starts the training thread of an embedded page, which simulates all its workers. Must be called
  * only once per page, in place of `startSession`.
  */
 export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session {
@@ -210,7 +210,7 @@ async function resolveRoomOptions(address: URL) {
 }
 
 /**
- * Starts the worker that trains for the room and for simulations in this tab. Its events about the
+ * Starts the thread that trains for the room and for simulations in this tab. Its events about the
  * room's runs go to the tab.
  */
 function startTrainingThread(getTab: () => Tab): PageWorker {
@@ -223,11 +223,12 @@ function startTrainingThread(getTab: () => Tab): PageWorker {
     onEvent: (event) => handleWorkerEvent(event, getTab()),
     onDeath(message, wasReplaced) {
       addToLog(wasReplaced ? 'warning' : 'error', message)
+      /** The lock tells other tabs that this tab's worker is intact, which is no longer true. */
       releaseIntactLock()
       const { coordinator } = getTab()
-      const run = coordinator.getState().run?.id
+      const runId = coordinator.getState().run?.id
       if (wasReplaced) coordinator.onWorkerReplaced()
-      else if (run) coordinator.onWorkerEvent({ type: 'failed', run, message })
+      else if (runId) coordinator.onWorkerEvent({ type: 'failed', run: runId, message })
       if (wasReplaced) sendThreadSettings()
     },
     onSilence: () =>
@@ -257,8 +258,10 @@ function warnOnceIfStorageIsFull(): void {
 }
 
 function handleWorkerEvent(event: WorkerEvent, tab: Tab): void {
+  // An insight is a sample image, prediction or model that is only for this page.
   if (event.type === 'insight') return addInsight(event.run, event.insight)
   if (event.type === 'cores') return useLab.setState({ coresInUse: event.count })
+  // `stored` and `unstored` tell whether a checkpoint of the run could be stored.
   if (event.type === 'stored') return void storeRunUnderWay(event.run, event.step)
   if (event.type === 'unstored')
     return addToLog('warning', pastRunTexts.interrupted.roomRunNotStored(event.message))

@@ -34,6 +34,8 @@ export async function openFileDataset(root: string, name: string): Promise<Datas
   const dataset = openPreparedDataset(manifest, async ({ name, bytes }, start, byteCount) =>
     readByteRange(path.join(folder, name), start, byteCount, bytes),
   )
+  // `isOnDisk` promises random access that is about as fast as from memory. Files that are stored
+  // in compressed `blocks` do not give that.
   return { ...dataset, isOnDisk: !manifest.blocks }
 }
 
@@ -45,7 +47,7 @@ function readByteRange(
   file: string,
   start: number,
   byteCount: number,
-  expectedBytes: number,
+  expectedFileBytes: number,
 ): Uint8Array {
   let handle: number
   try {
@@ -55,10 +57,10 @@ function readByteRange(
   }
   try {
     const { size } = fstatSync(handle)
-    if (size !== expectedBytes)
+    if (size !== expectedFileBytes)
       throw new LabError(
         'dataset',
-        `${file}: ${size} bytes, expected ${expectedBytes}; prepare the data set again.`,
+        `${file}: ${size} bytes, expected ${expectedFileBytes}; prepare the data set again.`,
       )
     const bytes = new Uint8Array(byteCount)
     for (let filledBytes = 0; filledBytes < byteCount; ) {
@@ -72,7 +74,7 @@ function readByteRange(
       if (bytesRead === 0)
         throw new LabError(
           'dataset',
-          `${file}: ends at byte ${start + filledBytes}, expected ${expectedBytes} bytes; prepare the data set again.`,
+          `${file}: ends at byte ${start + filledBytes}, expected ${expectedFileBytes} bytes; prepare the data set again.`,
         )
       filledBytes += bytesRead
     }

@@ -36,7 +36,7 @@ export interface TransferOptions {
 /**
  * `abandoned`: `onTick` has ended the transfer. `broken`: the connection failed, but the bytes so
  * far may be right. `wrong`: the mirror does not have this file. `retry` is set if a later request
- * may succeed.
+ * may succeed, and is an empty object if there are no hints for that request.
  */
 export type TransferOutcome =
   | { kind: 'complete' }
@@ -50,7 +50,7 @@ export type TransferOutcome =
  */
 export async function transferRange(
   mirror: Mirror,
-  { file, bytes, start, end, tickMs, onTick, signal }: TransferOptions,
+  { file, bytes: fileBytes, start, end, tickMs, onTick, signal }: TransferOptions,
 ): Promise<TransferOutcome> {
   const route = await findRouteTo(mirror.url)
   const proxyText = route.proxy ? ` through ${route.proxy}` : ''
@@ -62,13 +62,13 @@ export async function transferRange(
   let isAbandoned = false
   let ticks = 0
 
-  const samples = [{ atMs: performance.now(), receivedBytes }]
+  const speedSamples = [{ atMs: performance.now(), receivedBytes }]
   const measureSpeed = () => {
-    const [oldest] = samples
+    const [oldest] = speedSamples
     const atMs = performance.now()
     mirror.bytesPerSecond =
       (1_000 * (receivedBytes - oldest.receivedBytes)) / Math.max(atMs - oldest.atMs, 1)
-    if (samples.push({ atMs, receivedBytes }) > WINDOW_TICKS) samples.shift()
+    if (speedSamples.push({ atMs, receivedBytes }) > WINDOW_TICKS) speedSamples.shift()
   }
   const ticker = setInterval(() => {
     measureSpeed()
@@ -94,7 +94,7 @@ export async function transferRange(
       headers: { Range: `bytes=${start}-` },
       signal: signal ? AbortSignal.any([signal, abortController.signal]) : abortController.signal,
     })
-    const problem = findResponseProblem(response, start, bytes)
+    const problem = findResponseProblem(response, start, fileBytes)
     if (problem)
       return {
         kind: 'wrong',
@@ -106,10 +106,10 @@ export async function transferRange(
     for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
       stallTimer.refresh()
       receivedBytes += chunk.length
-      if (position + chunk.length > bytes)
+      if (position + chunk.length > fileBytes)
         return {
           kind: 'wrong',
-          reason: `${mirror.url}: sent more than the expected ${bytes} bytes`,
+          reason: `${mirror.url}: sent more than the expected ${fileBytes} bytes`,
         }
       const neededBytes = chunk.subarray(Math.max(start - position, 0), end - position)
       const fileOffset = Math.max(position, start)
@@ -125,7 +125,7 @@ export async function transferRange(
       position += chunk.length
       if (position >= end) return { kind: 'complete' }
     }
-    return createBrokenOutcome(`the file has ${bytes} bytes`)
+    return createBrokenOutcome(`the file has ${fileBytes} bytes`)
   } catch (error) {
     signal?.throwIfAborted()
     // A failure to write, such as a full disk, would also happen with every other mirror.
@@ -148,21 +148,21 @@ export async function transferRange(
 function findResponseProblem(
   { status, statusText, headers }: Response,
   start: number,
-  bytes: number,
+  fileBytes: number,
 ): string | null {
   if (status !== 200 && status !== 206) return `HTTP ${status} ${statusText}`
   if (headers.get('Content-Type')?.startsWith('text/html'))
     return 'sent a web page instead of the file'
   if (status === 206) {
     const range = headers.get('Content-Range')
-    const [, firstByte = start, totalBytes = bytes] =
+    const [, firstByte = start, totalBytes = fileBytes] =
       /^bytes (\d+)-\d+\/(\d+)?/.exec(range ?? '') ?? []
-    return Number(firstByte) === start && Number(totalBytes) === bytes
+    return Number(firstByte) === start && Number(totalBytes) === fileBytes
       ? null
-      : `sent "${range}", expected bytes ${start}-${bytes - 1}/${bytes}`
+      : `sent "${range}", expected bytes ${start}-${fileBytes - 1}/${fileBytes}`
   }
   const length = headers.has('Content-Encoding') ? null : headers.get('Content-Length')
-  return length === null || Number(length) === bytes
+  return length === null || Number(length) === fileBytes
     ? null
-    : `has ${length} bytes, expected ${bytes}`
+    : `has ${length} bytes, expected ${fileBytes}`
 }

@@ -39,6 +39,7 @@ export const countSharedParameters = (config: RunConfig): number =>
  * period is not timed, because no messages are in flight when it begins.
  */
 const PERIODS = 4
+/** The limits for the length of the quadratic problem's vectors. */
 const MIN_DIMENSION = 500
 const MAX_DIMENSION = 8_000
 /**
@@ -58,6 +59,7 @@ export async function predictStepSeconds({
 }: DryRun): Promise<number> {
   const workerCount = gradientSeconds.length
   const parameterCount = countSharedParameters(config)
+  // An algorithm with a `resetInterval` repeats its communication only after that many steps.
   const stepsPerPeriod = Math.max(
     stepsPerRound(config),
     Number(config.algorithm.resetInterval ?? 1),

@@ -15,7 +15,8 @@ import { ThreadResources } from './thread-resources.ts'
 import type { TrainingJob } from './training-job.ts'
 
 /**
- * The page does its regular work on this tick, because its own timers are slow while it is hidden.
+ * The thread sends the page a tick at this interval. The page does its regular work on that tick,
+ * because its own timers are slow while it is hidden.
  */
 const TICK_MS = 1_000
 

@@ -42,6 +42,10 @@ export async function createRunWorker(givenOptions: RunWorkerOptions): Promise<R
   // The exchange listens from now on, because other workers may send before this one is ready.
   const exchange = new WorkerExchange({
     ...options,
+    /**
+     * `from` is the saved state to continue from. Its `heard` has the usual norms of received
+     * vectors, by which implausible ones are detected.
+     */
     savedGuardState: options.from?.heard,
     stepsDone: () => prepared?.trainer.steps ?? 0,
   })
@@ -76,7 +80,8 @@ async function prepareWorker(
   onProgress?.('model', 0)
   const definition = chooseAlgorithm(config)
   const startingModel = await loadStartingModel(options, data)
-  // Workers exchange only the shared tensors. Personal and frozen ones stay where they are.
+  // Workers exchange only the shared tensors. Personal tensors, which each worker trains for
+  // itself, and frozen ones are never sent.
   const sharedTensors = startingModel.shared
   const deviceLoader = new DeviceLoader({
     ...options,

@@ -14,10 +14,14 @@ import type { RunConfig } from './fields/index.ts'
 import { getRunBehavior } from './versions/behavior.ts'
 
 const EARLY_EVALUATION_STEPS = [0, 2, 6, 12, 24, 48, 96]
-/** An early evaluation is skipped unless the first regular one is this many times as late. */
+/**
+ * An early evaluation is skipped unless the step of the first regular one is at least this many
+ * times its own step.
+ */
 const MIN_EVALUATION_SPACING = 1.5
 /** The number of images on which all workers together calibrate BatchNorm in a quick evaluation. */
 const QUICK_CALIBRATION_IMAGES = 48
+/** The fewest examples on which a quick evaluation tests each local model. */
 const MIN_QUICK_LOCAL_TESTS = 50
 
 type RoundSettings = Pick<RunConfig, 'algorithm'>
@@ -25,10 +29,7 @@ type EvaluationSettings = Partial<Pick<RunConfig, 'privacy' | 'speedRatio' | 'qu
   RoundSettings &
   Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
 
-/**
- * Returns the number of steps at the end of the communication round that contains this step
- * (counted from 0).
- */
+/** Rounds a number of steps up to the end of a communication round. */
 export function findRoundEnd(config: RoundSettings, step: number): number {
   const roundLength = stepsPerRound(config)
   return Math.ceil(step / roundLength) * roundLength
@@ -53,6 +54,7 @@ function getEvaluationStride(config: EvaluationSettings): number {
   return config.evaluateBetweenRounds && config.evaluateEvery >= roundLength ? roundLength : 1
 }
 
+/** Whether the evaluations before the last one use few examples, and begin early. */
 export const hasQuickEvaluations = ({
   quickEvaluations = false,
   evaluateEvery,
@@ -103,8 +105,8 @@ export function findNextEvaluation(
   const { evaluateEvery, steps } = config
   if (evaluateEvery === 0) return null
   const stride = getEvaluationStride(config)
-  const nextMultiple =
-    (Math.floor((completedSteps - (completedSteps % stride)) / evaluateEvery) + 1) * evaluateEvery
+  const lastAllowedStep = completedSteps - (completedSteps % stride)
+  const nextMultiple = (Math.floor(lastAllowedStep / evaluateEvery) + 1) * evaluateEvery
   const nextStep =
     listEarlyEvaluations(config).find((step) => step > completedSteps) ??
     Math.ceil(nextMultiple / stride) * stride

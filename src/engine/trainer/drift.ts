@@ -42,17 +42,17 @@ export class Drift {
     const { previous } = this
     this.previous = { own: ownModel, mean: deduplicateMean(meanModel), size: workerCount }
     if (previous?.size !== workerCount) return null
-    let product = 0
-    let ownSquared = 0
-    let meanSquared = 0
+    let dotProduct = 0
+    let ownSquaredNorm = 0
+    let meanSquaredNorm = 0
     for (let i = 0; i < ownModel.length; i++) {
       const update = ownModel[i] - previous.own[i]
       const meanUpdate = meanModel[i] - previous.mean[i]
-      product += update * meanUpdate
-      ownSquared += update * update
-      meanSquared += meanUpdate * meanUpdate
+      dotProduct += update * meanUpdate
+      ownSquaredNorm += update * update
+      meanSquaredNorm += meanUpdate * meanUpdate
     }
-    const norms = Math.sqrt(ownSquared) * Math.sqrt(meanSquared)
-    return norms > 0 ? product / norms : null
+    const normProduct = Math.sqrt(ownSquaredNorm) * Math.sqrt(meanSquaredNorm)
+    return normProduct > 0 ? dotProduct / normProduct : null
   }
 }

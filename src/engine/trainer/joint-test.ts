@@ -44,14 +44,17 @@ export async function testAveraged(
 ) {
   const { test, hasOwnTestSet, runner } = parts
   const { own, mean } = vectors
-  const { rank, size } = communicator
-  const count = test.labels.length
+  const { rank, size: workerCount } = communicator
+  const testImageCount = test.labels.length
   const [first, end] = hasOwnTestSet
-    ? [0, count]
-    : findTestRange(count, rank, parts.firstWorkerTestsAlone ? 1 : size)
+    ? [0, testImageCount]
+    : findTestRange(testImageCount, rank, parts.firstWorkerTestsAlone ? 1 : workerCount)
   const ownScore =
     knownScore ??
     (await borrowVector(parts, async (averaged) => {
+      /**
+       * Some algorithms want to be tested at other parameters than their model. `point` has those.
+       */
       averaged.write((mean.point ?? mean.model).values)
       if (mean.state) runner.state?.write(mean.state.values)
       const score = await scoreModel(parts, averaged, first, end)
@@ -74,8 +77,8 @@ export async function testAveraged(
     classes: hasOwnTestSet ? [] : stripPredictions.classes,
     probabilities: hasOwnTestSet ? [] : stripPredictions.probabilities,
   })
-  const toSum = (mean: number) => mean * size
-  const toCount = recoverIntegerSum(size)
+  const toSum = (mean: number) => mean * workerCount
+  const toCount = recoverIntegerSum(workerCount)
   return {
     /** The predicted classes of this worker's part of the examples. */
     ownPredictions: ownScore.classes,
@@ -110,16 +113,17 @@ export async function testClients(
   communicator: Communicator,
 ) {
   const { clients, runner } = parts
+  // Only a text model predicts at more than one position of an example.
   if (!clients || runner.model.positions > 1) return clientsNotTested
-  const { labels, owners } = clients
+  const { labels, owners: clientByExample } = clients
   const [first, end] = findTestRange(labels.length, communicator.rank, communicator.size)
   const { classes } = await scoreModel(parts, model, first, end, clients)
-  const correctByClient = new Float32Array(owners[owners.length - 1] + 1)
+  const correctByClient = new Float32Array(clientByExample[clientByExample.length - 1] + 1)
   for (let i = first; i < end; i++)
-    if (classes[i - first] === labels[i]) correctByClient[owners[i]]++
+    if (classes[i - first] === labels[i]) correctByClient[clientByExample[i]]++
   await communicator.average([asEvaluationArray(correctByClient)])
   const examplesByClient = new Uint32Array(correctByClient.length)
-  for (const owner of owners) examplesByClient[owner]++
+  for (const client of clientByExample) examplesByClient[client]++
   const accuracies = correctByClient
     .map((mean, client) => recoverIntegerSum(communicator.size)(mean) / examplesByClient[client])
     .sort()

@@ -1,7 +1,7 @@
 /*
  * The owner of a model's state: BatchNorm's running statistics and the whitening filters. No
  * gradient changes them, and algorithms never see them. This file decides when they are measured,
- * sent and frozen.
+ * sent and frozen. To *calibrate* is to measure the statistics anew on a sample of training images.
  */
 
 import { findAlgorithm, findPartnerKind, getEffectiveOptimizer } from '../algorithms/index.ts'
@@ -39,6 +39,10 @@ export function findFreezeStep(config: RunConfig): number | null {
   return freezesBatchNorm(config) && step > 0 && step < config.steps ? step : null
 }
 
+/**
+ * Returns how frozen BatchNorm is computed at a step, or undefined while it is not frozen. `folded`
+ * merges it into the convolution before it, which is faster.
+ */
 export function getBatchNormMode(config: RunConfig, step: number): FrozenMode | undefined {
   if (isFrozenAt(config, step)) return getRunBehavior(config).foldsBatchNorm ? 'folded' : 'frozen'
 }
@@ -123,8 +127,8 @@ export class ModelState {
   }
 
   /**
-   * Returns the function that calibrates the statistics for the evaluation at this step, if that
-   * calibrates.
+   * Returns the function that calibrates the statistics for the evaluation at this step, or
+   * undefined if that evaluation uses the statistics as they are.
    */
   findCalibration(step: number): DeviceObjects['calibrate'] {
     const { config } = this.options
@@ -147,15 +151,15 @@ export class ModelState {
     const filters = model.nodes
       .map(({ layer }) => layer)
       .find((layer) => layer.op === 'whiten')?.filters
-    const sharedRange =
+    const rangeToCopy =
       this.freezesCommonStatistics && isFrozenAt(this.options.config, step - 1)
         ? { offset: 0, size: model.stateSize }
         : filters
-    if (!state || !sharedRange) return
+    if (!state || !rangeToCopy) return
     const values = await state.read()
-    const part = values.slice(sharedRange.offset, sharedRange.offset + sharedRange.size)
+    const part = values.slice(rangeToCopy.offset, rangeToCopy.offset + rangeToCopy.size)
     await copyFromLeader([{ kind: 'state', values: part }])
-    values.set(part, sharedRange.offset)
+    values.set(part, rangeToCopy.offset)
     state.write(values)
   }
 

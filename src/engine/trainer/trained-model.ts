@@ -70,11 +70,13 @@ export const buildTrainedModel = ({
   )
 
 /**
- * Returns the shape of the pictures that a model takes. Behind a backbone, that is the backbone's.
+ * Returns the shape of the images that a model takes. For a model that was trained on the
+ * backbone's embeddings, this is the backbone's input shape.
  */
 export const getInputShape = ({ rowsFrom, imageShape }: TrainedModel): ImageShape =>
   rowsFrom ? backbone.input.imageShape : imageShape
 
+/** A named part of a model's weights. */
 export interface Tensor {
   name: string
   shape: number[]
@@ -104,7 +106,10 @@ export function joinWeights(parameters: Float32Array, state: Float32Array | null
   return weights
 }
 
-/** Returns a text that is equal for two tables if the same model fits both. */
+/**
+ * Returns a text that is equal for two table layouts if the same model fits both. `hasGaps` counts,
+ * because a column with missing cells gets a second feature.
+ */
 const serializeInputs = (layout?: TableLayout) =>
   JSON.stringify([
     getHeadOptions(layout),
@@ -156,9 +161,9 @@ export function readStartingSnapshot(trainedModel: TrainedModel, config: RunConf
       'model',
       `the trained model takes images of ${trainedModel.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${suggestImageSize(trainedModel, config)}`,
     )
-  const trainedGraph = buildTrainedModel(trainedModel)
+  const originalModel = buildTrainedModel(trainedModel)
   const model = buildTrainedModel({ ...trainedModel, classNames })
-  const state = model.stateSize > 0 ? trainedModel.weights.slice(trainedGraph.size) : null
+  const state = model.stateSize > 0 ? trainedModel.weights.slice(originalModel.size) : null
   if (
     isTextModel(trainedModel.model) ||
     JSON.stringify(trainedModel.classNames) === JSON.stringify(classNames)
@@ -167,7 +172,7 @@ export function readStartingSnapshot(trainedModel: TrainedModel, config: RunConf
   const parameters = initialParameters(model, config.seed)
   const lastLayerPrefix = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
   const trainedTensors = new Map(
-    listTensors(trainedGraph, trainedModel.weights).map(({ name, values }) => [name, values]),
+    listTensors(originalModel, trainedModel.weights).map(({ name, values }) => [name, values]),
   )
   for (const { name, offset } of model.parameters)
     if (!name.startsWith(lastLayerPrefix)) parameters.set(trainedTensors.get(name) ?? [], offset)

@@ -21,7 +21,10 @@ export type JoinKind =
   | 'returned'
   /** It has no trained model. */
   | 'new'
-  /** It has lost its GPU, and has a recent copy of its model, but no momentum or tracker. */
+  /**
+   * It has lost its GPU, and has a recent copy of its model, but neither its momentum nor its
+   * gradient-tracking state.
+   */
   | 'recovered'
 
 /** In cross-device federated learning, each worker simulates many clients, one after the other. */
@@ -53,7 +56,10 @@ export interface TrainerOptions {
   weight?: number
   /** The source of the noise for differential privacy at a step. */
   randomness(step: number): Pick<RandomSource, 'uniform'>
-  /** Present if simulated workers share one GPU, which then combines their vectors directly. */
+  /**
+   * Present if simulated workers share one GPU, which then combines their vectors directly. In
+   * `rounds`, workers still wait for each other and count bytes, but send no values.
+   */
   sharedGpu?: { device: SharedDevice; rounds: DryRounds }
 
   /** The saved state to continue from, whose vectors are already on the device. */
@@ -74,11 +80,15 @@ export interface TrainerOptions {
   restartFrom: ((model: Partial<Snapshot>) => Promise<DeviceObjects>) | null
 
   /**
-   * For the communication cost: whether a server would answer sparse messages with a dense vector.
+   * For the communication cost: whether a parameter server would answer sparse uploads with a dense
+   * download.
    */
   denseDown: boolean
   /** For the summary: the shard's examples per class. Absent for regression and with clients. */
   classCounts?: readonly number[]
+  /**
+   * The origin of this worker's copy of the data set, and a checksum of the order of its examples.
+   */
   datasetCopy?: DatasetCopy
 
   onEvent(event: MetricEvent): void

@@ -53,8 +53,8 @@ export const isFileContentSetting = (path: string): boolean =>
 const MAX_INLINE_LENGTH = 2_000
 
 /**
- * Whether links and commands must leave a value out. Settings that lack it are refused, so it is
- * never lost silently.
+ * Whether a value is too long for links and commands, which must then leave it out. Settings that
+ * lack the value are refused, so it is never lost silently.
  */
 export const isTooLongToInline = (path: string, value: unknown): boolean =>
   isFileContentSetting(path) && String(value).length > MAX_INLINE_LENGTH

@@ -28,6 +28,7 @@ export function deriveRoomKey(room: string, secret: string): RoomKey {
   }
 }
 
+/** Returns the form of a room's name in which letter case does not matter. */
 export const foldRoomName = (room: string): string => room.toLowerCase()
 
 /** Returns the id that is the same for all letter cases of a room's name (see name-spelling.ts). */

@@ -26,8 +26,8 @@ import type { ChannelMeasurement, Connection } from './signaling.ts'
 /** Time from dialing to a verified proof. A busy machine needs this long. */
 const OPENING_TIMEOUT_MS = 60_000
 /**
- * A channel between two versions closes after this time, so that this page's hello can arrive and
- * both sides can say which one is older.
+ * A channel between tabs with different protocol versions closes after this time, so that this
+ * page's hello can arrive and both sides can say which one is older.
  */
 const VERSION_MISMATCH_CLOSE_MS = 1_000
 /**

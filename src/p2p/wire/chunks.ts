@@ -135,7 +135,7 @@ export interface ReassemblerOptions {
   admit?: (kind: TrafficKind, bytes: number) => TransferObserver | null
   /** Milliseconds after its last chunk when an incomplete message is given up. */
   deadlineMs?: number
-  /** Milliseconds on any clock that never jumps. */
+  /** Returns the time in milliseconds, on any clock that never jumps. */
   now?: () => number
 }
 

@@ -49,8 +49,10 @@ export function readVarints(
   expectedCount: number | null,
   size: number,
 ): Uint32Array | null {
+  // Each varint has exactly one byte without the top bit: its last.
   const count =
-    expectedCount ?? bytes.reduce((lastByteCount, byte) => lastByteCount + (byte < 0x80 ? 1 : 0), 0)
+    expectedCount ??
+    bytes.reduce((finalByteCount, byte) => finalByteCount + (byte < 0x80 ? 1 : 0), 0)
   if (bytes.length < count) return null
   const positions = new Uint32Array(count)
   let offset = 0

@@ -17,7 +17,7 @@ export interface Column {
   picture?(row: number): ReactNode
   /** full text of a row's cell, shown on hover */
   title(row: number): string
-  /** separated from the columns before it */
+  /** whether a gap separates it from the columns before it */
   hasGapBefore?: boolean
 }
 
@@ -30,7 +30,7 @@ interface Props {
   /** renders the header cell of a row; the default is the row's name */
   renderRowHeader?(row: number): ReactNode
   columns: Column[]
-  /** there is room for text in the cells */
+  /** whether there is room for text in the cells */
   showsNumbers: boolean
 }
 

@@ -38,13 +38,14 @@ export function OwnRule({ text }: { text: string }) {
 }
 
 function ConvergenceCard({ text }: { text: string }) {
-  const rememberedAlgorithm = useLab((state) => state.baseAlgorithm)
+  const chosenBaseAlgorithm = useLab((state) => state.baseAlgorithm)
   const formTopology = useLab((state) => resolveDraftConfig(state.draft).topology)
   const topology: TopologyName = topologyNames.find((name) => name === formTopology) ?? 'ring'
   const baseAlgorithm = useMemo(
-    () => rememberedAlgorithm ?? parseRunConfig({}).algorithm,
-    [rememberedAlgorithm],
+    () => chosenBaseAlgorithm ?? parseRunConfig({}).algorithm,
+    [chosenBaseAlgorithm],
   )
+  // The pull is how strongly a worker moves toward its neighbors. It depends on the graph.
   const baseRuleText =
     toRuleText(baseAlgorithm, choosePull({ algorithm: baseAlgorithm, topology })) ?? ''
   const ruleDistances = useDistances(text, topology)

@@ -69,11 +69,11 @@ export const letterMacros: Record<string, string> = Object.fromEntries(
 
 /** Builds the macros for equations that show the numbers of a run instead of letters. */
 export function buildNumberMacros(values: Record<string, number>): Record<string, string> {
-  const numbers = Object.entries(values).map(([name, value]) => [
+  const numberMacros = Object.entries(values).map(([name, value]) => [
     `\\${name}`,
     formatTexNumber(value),
   ])
-  return { ...letterMacros, ...Object.fromEntries(numbers) }
+  return { ...letterMacros, ...Object.fromEntries(numberMacros) }
 }
 
 /** Lists the constants that a rule typed by the user defines. */
@@ -114,6 +114,7 @@ export function getSymbolValues(
   currentLearningRate: number | null,
 ): Record<string, number> {
   const { algorithm, optimizer, weightDecay, learningRate } = config
+  // The algorithm's `id` is no symbol.
   const { id: _, localSteps, ...otherHyperparameters } = algorithm
   // A client has no fixed number of local steps, because that depends on the size of its shard.
   const hyperparameters = usesClientSampling(config)

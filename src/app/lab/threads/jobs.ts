@@ -29,7 +29,10 @@ export interface DevicePace {
   exchangeSecondsPerStep: number
 }
 
-/** Runs of models that are faster than this are too short to be worth a second measurement. */
+/**
+ * A model that takes less time per image is measured only once, because its runs are too short to
+ * be worth a second measurement.
+ */
 const MIN_SECONDS_PER_IMAGE_TO_REMEASURE = 0.001
 
 export const jobs = {
@@ -37,8 +40,8 @@ export const jobs = {
   findLimit: findBottleneck,
 
   /**
-   * Prepares official files of a data set. Safari before version 26 lets only threads write into
-   * its storage.
+   * Converts a data set's official files into the lab's format, in the browser's private file
+   * system (OPFS). Safari before version 26 lets only threads write there.
    */
   async prepareDataset(
     files: readonly File[],

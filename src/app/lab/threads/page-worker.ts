@@ -106,8 +106,8 @@ export class PageWorker {
   }
 
   private dispatchEvent(event: WorkerEvent): void {
-    const runHandler = 'run' in event && this.runHandlers.get(event.run)
-    if (runHandler) runHandler(event)
+    const handlerOfRun = 'run' in event && this.runHandlers.get(event.run)
+    if (handlerOfRun) handlerOfRun(event)
     else this.listener.onEvent(event)
   }
 
@@ -120,6 +120,7 @@ export class PageWorker {
     if (wasReplaced) this.worker = this.start()
     const message = pageTexts.threadCrashed(reason, wasReplaced)
     this.listener.onDeath(message, wasReplaced)
-    for (const [run, handler] of this.runHandlers) handler({ type: 'failed', run, message })
+    for (const [runId, handler] of this.runHandlers)
+      handler({ type: 'failed', run: runId, message })
   }
 }

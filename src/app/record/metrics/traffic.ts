@@ -88,7 +88,15 @@ export function countUncompressedBytes(
   )
 }
 
-function countDenseUpload(run: TrafficContext, { rank, steps }: WorkerMetrics, parameters: number) {
+/**
+ * Returns one worker's cumulative bytes without compression. `steps` is a table with a row for each
+ * recorded step, whose columns hold the running total of bytes of each kind.
+ */
+function countDenseUpload(
+  run: TrafficContext,
+  { rank, steps }: WorkerMetrics,
+  parameterCount: number,
+) {
   const stepsInRound = stepsPerRound(run.config)
   const uploads = new Float64Array(steps.length)
   let vectorBytes = 0
@@ -104,7 +112,7 @@ function countDenseUpload(run: TrafficContext, { rank, steps }: WorkerMetrics, p
       const roundCount = Math.floor(step / stepsInRound) - Math.floor(stepBefore / stepsInRound)
       const vectorCount =
         Math.max(1, roundCount) * sentKinds.length * countVectorCopies(run, rank, step)
-      vectorBytes += vectorCount * parameters * FLOAT32_BYTES
+      vectorBytes += vectorCount * parameterCount * FLOAT32_BYTES
     }
     uploads[row] = vectorBytes + steps.at(row, 'state')
   }

@@ -66,8 +66,8 @@ function toComparableText(path: string, value: string | number | boolean): strin
 const activeSettingsCache = new WeakMap<RunConfig, ActiveSetting[]>()
 
 /**
- * Lists the settings that have an effect on a run. However its length was given, it is listed in
- * steps, or in rounds for a run with clients.
+ * Lists the settings that have an effect on a run. The run's length is always listed in steps, or
+ * in rounds for a cross-device run, whose workers simulate sampled clients.
  */
 function listActiveSettings(config: RunConfig): ActiveSetting[] {
   const cachedSettings = activeSettingsCache.get(config)
@@ -88,7 +88,7 @@ function listActiveSettings(config: RunConfig): ActiveSetting[] {
 /** Names a run by its differences from another one: "Dirichlet α 100, Topology ring". */
 export function describeDifferences(config: RunConfig, otherConfig: RunConfig): string {
   const otherDraft = toDraft(otherConfig)
-  const parts = listActiveSettings(config).flatMap(({ path, value, defaultValue }) => {
+  const differenceTexts = listActiveSettings(config).flatMap(({ path, value, defaultValue }) => {
     // If the other algorithm lacks a hyperparameter, it is mentioned only if it differs from its
     // default.
     const otherValue = toComparableText(path, otherDraft[path] ?? defaultValue)
@@ -96,13 +96,13 @@ export function describeDifferences(config: RunConfig, otherConfig: RunConfig): 
       ? []
       : [formatLabeledValue(path, value, [otherValue])]
   })
-  if (parts.length === 0)
+  if (differenceTexts.length === 0)
     return config.algorithm.id === otherConfig.algorithm.id
       ? chartTexts.runs.same
       : getAlgorithmTitle(config.algorithm)
-  return parts.length > MAX_DIFFERENCES
-    ? `${parts.slice(0, MAX_DIFFERENCES).join(', ')} …`
-    : parts.join(', ')
+  return differenceTexts.length > MAX_DIFFERENCES
+    ? `${differenceTexts.slice(0, MAX_DIFFERENCES).join(', ')} …`
+    : differenceTexts.join(', ')
 }
 
 /** Formats a value with the label of its setting. Algorithms and rules need no label. */
@@ -291,13 +291,15 @@ export const listFormattedSettings = (
 function alignSettings(
   configs: readonly RunConfig[],
 ): { path: string; fields: (ActiveSetting | null)[]; values: string[] }[] {
-  const settingsByConfig = configs.map(
+  const settingMapsByConfig = configs.map(
     (config) => new Map(listActiveSettings(config).map((setting) => [setting.path, setting])),
   )
-  return [...new Set(settingsByConfig.flatMap((fields) => [...fields.keys()]))].map((path) => {
-    const fields = settingsByConfig.map((settingsByPath) => settingsByPath.get(path) ?? null)
-    return { path, fields, values: fields.flatMap((setting) => setting?.value ?? []) }
-  })
+  return [...new Set(settingMapsByConfig.flatMap((settings) => [...settings.keys()]))].map(
+    (path) => {
+      const fields = settingMapsByConfig.map((settingsByPath) => settingsByPath.get(path) ?? null)
+      return { path, fields, values: fields.flatMap((setting) => setting?.value ?? []) }
+    },
+  )
 }
 
 /** The values of one field in several configurations. */

@@ -45,6 +45,7 @@ export function buildExportedCharts(
       unit,
       xUnit,
       references: chart.listReferences?.(config),
+      /** These marks show where BatchNorm's statistics were frozen. */
       freezes: listFreezeMarks(chart, config, metrics, axis),
       rows: chart.buildRows(metrics, axis, smoothing, {
         config,

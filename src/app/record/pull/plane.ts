@@ -41,8 +41,8 @@ export interface PullFrame extends Disagreement {
  */
 const MAX_ANGLE_ERROR_DEGREES = 8
 /**
- * The weights of the common direction in the plane's vertical axis, in the order in which they are
- * tried.
+ * A tilt is the weight of the workers' common direction in the plane's vertical axis. Tilts are
+ * tried in this order.
  */
 const TILTS = [4, 5, 6, 8, 10, 13, 16, 20]
 

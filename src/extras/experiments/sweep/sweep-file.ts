@@ -1,5 +1,6 @@
 /*
- * The contents of a sweep file, once it is read. A draft is a set of settings as text.
+ * The contents of a sweep file, once it is read. A sweep trains every combination of the values of
+ * its axes. A draft is a set of settings as text, keyed by paths such as `algorithm.id`.
  */
 
 import type { ResolveOptions, RunConfig } from '../../../engine/index.ts'
@@ -12,11 +13,11 @@ import type { ControlId } from './controls.ts'
 /** The settings at one place in the file, by their paths in a draft. */
 export interface SweepEntry {
   draft: Draft
-  /** the place for errors, such as `sweep.yaml:3:12 axes.alpha` */
+  /** where the entry stands in the file, for error messages: `sweep.yaml:3:12 axes.alpha` */
   place: string
   /** the settings inside an algorithm or compressor, each with its own place */
   inner?: SweepEntry[]
-  /** the name of a file as it was written, if `draft` has its content */
+  /** for a setting that names a file: that name, whereas `draft` has the file's content */
   written?: Draft
   /** the control run that these settings make */
   control?: ControlId
@@ -31,8 +32,10 @@ export interface Axis {
 /** The content of a sweep's file. The format is described in docs/guides/sweeps.md. */
 export interface SweepFile {
   name: string
+  /** the settings that all runs share */
   base: SweepEntry[]
   axes: Axis[]
+  /** the settings whose best value is chosen by trial runs */
   tune: Axis[]
   /** the share of a run's steps that a trial takes, if the file names one */
   trialLength?: number
@@ -41,7 +44,10 @@ export interface SweepFile {
   defaults?: number
   /** sentences for the user about numbers that could be read in two ways */
   notes: string[]
-  /** what `base` says about user data, if its data set is `table:PLACE` or the like */
+  /**
+   * where the user's own data is, if `base` names a data set such as `table:PATH`. `prefix` is then
+   * `table:`, and `place` is the path
+   */
   source?: {
     prefix: string
     place: string

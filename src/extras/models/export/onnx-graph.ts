@@ -7,8 +7,9 @@ import { PbfWriter } from 'pbf'
 
 const IR_VERSION = 8
 const OPSET = 17
+/** The codes of two element types, from `TensorProto.DataType`. */
 export const ONNX_FLOAT_TYPE = 1
-const INT64 = 7
+const ONNX_INT64_TYPE = 7
 
 // The field numbers of each protobuf message.
 const MODEL = { irVersion: 1, producerName: 2, graph: 7, opsetImport: 8, metadataProps: 14 }
@@ -78,7 +79,11 @@ export class OnnxGraph {
 
   /** Adds constant integers, for example for a shape. */
   addIntegers(values: number[], shape = [values.length]): string {
-    return this.addConstant(INT64, shape, new Uint8Array(BigInt64Array.from(values, BigInt).buffer))
+    return this.addConstant(
+      ONNX_INT64_TYPE,
+      shape,
+      new Uint8Array(BigInt64Array.from(values, BigInt).buffer),
+    )
   }
 
   /**
@@ -132,22 +137,22 @@ function writeNode({ operation, inputs, outputs, attributes }: OnnxNode, writer:
     writer.writeMessage(NODE.attribute, writeAttribute, attribute)
 }
 
-const attributeTypes = { float: 1, int: 2, string: 3, ints: 7 }
+const attributeTypeCodes = { float: 1, int: 2, string: 3, ints: 7 }
 
 function writeAttribute([name, value]: [string, Attribute], writer: PbfWriter): void {
   writer.writeStringField(ATTRIBUTE.name, name)
   if (typeof value === 'string') {
     writer.writeBytesField(ATTRIBUTE.string, new TextEncoder().encode(value))
-    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.string)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypeCodes.string)
   } else if (Array.isArray(value)) {
     for (const element of value) writer.writeVarintField(ATTRIBUTE.ints, element)
-    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.ints)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypeCodes.ints)
   } else if (name !== 'epsilon') {
     writer.writeVarintField(ATTRIBUTE.int, value)
-    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.int)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypeCodes.int)
   } else {
     writer.writeFloatField(ATTRIBUTE.float, value)
-    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.float)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypeCodes.float)
   }
 }
 

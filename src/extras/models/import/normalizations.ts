@@ -33,6 +33,7 @@ const readEpsilon = (context: NodeContext) =>
  * for absent ones.
  */
 const NEUTRAL_INPUTS = [1, 0, 0, 1]
+const RUNNING_MEAN_INPUT = 3
 const DEFAULT_MOMENTUM = 0.1
 /** One more than a tensor's largest rank. It bounds the work on a damaged file. */
 const MAX_READ_AXES = 9
@@ -74,12 +75,14 @@ export function applyMean(
     if (!meanAxes.includes(axis)) return [dimensions]
     return keepsAxes ? [[]] : []
   })
-  const order = sortByMemoryOrder(axes.flat())
-  const averagesOneValue = computeProduct(writer.getShape(arranged.wire)) === multiplySizes(order)
+  const memoryOrder = sortByMemoryOrder(axes.flat())
+  // If each mean is over a single value, a reshape is enough.
+  const averagesOneValue =
+    computeProduct(writer.getShape(arranged.wire)) === multiplySizes(memoryOrder)
   const wire = averagesOneValue
-    ? writer.reshape(arranged.wire, [multiplySizes(order)])
+    ? writer.reshape(arranged.wire, [multiplySizes(memoryOrder)])
     : writer.add({ op: 'mean-pool', from: [arranged.wire] })
-  return toActivation(createView(wire, axes, order))
+  return toActivation(createView(wire, axes, memoryOrder))
 }
 
 export const readReducedAxes = (context: NodeContext, { axes }: Activation): number[] =>
@@ -146,15 +149,15 @@ function translateBatchNorm(context: NodeContext): Activation {
  * Returns PyTorch's momentum: the batch's weight in the running statistics. ONNX stores one minus
  * that. The result is 0 for frozen statistics.
  */
-function readMomentum(context: NodeContext, runningMean: string): number {
+function readMomentum(context: NodeContext, runningMeanName: string): number {
   const { facts, notes } = context.translation
-  if (!context.inputs[3]) {
+  if (!context.inputs[RUNNING_MEAN_INPUT]) {
     notes.add(
       'A BatchNorm has no running statistics. PyTorch would test it with those of each batch; the lab keeps running ones for its tests.',
     )
     return DEFAULT_MOMENTUM
   }
-  if (facts.isInEval(context.node, runningMean)) return 0
+  if (facts.isInEval(context.node, runningMeanName)) return 0
   const momentum = roundFloatAttribute(1 - roundFloatAttribute(context.readNumber('momentum', 0.9)))
   if (momentum === 0)
     throw createImportError('has the momentum 0; allowed: above 0, or a module in eval()')

@@ -40,6 +40,7 @@ export function auditTable(
   optionNames = flagOptionNames,
 ): string[] {
   const findColumn = createNameLookup(table.columns)
+  // A table's outline describes its columns without their cells.
   const findOutlinedColumn = createNameLookup(getTableOutline(table).columns)
   const sampleRows = shuffle(sampleRowIndices(table.rows), randomStream(0, 'audit'))
   const sample = selectLabeledRows(selectTableRows(table, sampleRows), label)
@@ -184,14 +185,17 @@ function auditExtremeValues(
 const MIN_JUMP_Z_SCORE = 3.5
 /** A column is compared group by group if it has at least this many rows for each of its values. */
 const MIN_ROWS_PER_GROUP = 5
-/** A target must vary by more than this for each of its classes, or no leak can be detected. */
+/**
+ * The target's variation (see `auditTargetRelations`) must exceed this for each of its classes, or
+ * no leak can be detected.
+ */
 const MIN_VARIATION_PER_CLASS = 5
 /** With fewer rows, a column could predict the target by chance. */
 const MIN_RELATION_ROWS = 40
 /** A column leaks the target if it leaves less than this share of its variation unexplained. */
 const MAX_UNEXPLAINED_SHARE = 0.01
 /** A numeric column with more distinct values is not suspected of holding category codes. */
-const MAX_CODES = 100
+const MAX_CATEGORY_CODES = 100
 
 /**
  * Warns of columns that leak the target, and of numeric columns that seem to hold category codes.
@@ -245,7 +249,7 @@ function auditTargetRelations(
       column.kind === 'number' &&
       !findColumn(column.name)?.isTyped &&
       hasFewValues &&
-      groups.length <= MAX_CODES &&
+      groups.length <= MAX_CATEGORY_CODES &&
       values.every(Number.isInteger)
     return mayBeCodes && hasZigzagMeans(groups.map((rows) => rows.map((row) => targetScores[row])))
       ? [
@@ -273,7 +277,7 @@ function hasZigzagMeans(groups: readonly number[][]): boolean {
   )
 }
 
-const SYNONYMS = [
+const SYNONYM_PATTERNS = [
   /^(?:yes|y|true|ja|oui|1)$/,
   /^(?:no|n|false|nein|non|0)$/,
   /^(?:male|m|man)$/,
@@ -294,7 +298,8 @@ export function auditSpellings(
   return [label, ...columns].flatMap((column) => {
     if (column.kind !== 'category') return []
     const categoryByKey = new Map<string, string>()
-    const pairs = column.categories.flatMap((name) => {
+    const similarPairs = column.categories.flatMap((name) => {
+      // The plain name has no accents, no punctuation between letters, and no final period.
       const plainName = toNameKey(name)
         .normalize('NFKD')
         .replace(/[\u0300-\u036f]|(?<=\p{L})[.'’-](?=\p{L})|\.$/gu, '')
@@ -303,7 +308,7 @@ export function auditSpellings(
         ? [...plainName.replace(/s$/, '').replace(/(.)\1/g, '$1')]
         : [plainName]
       const key = String(
-        SYNONYMS.find((words) => words.test(plainName)) ??
+        SYNONYM_PATTERNS.find((words) => words.test(plainName)) ??
           (letters.length > 5 ? letters.sort() : letters).join(''),
       )
       const earlierSpelling = categoryByKey.get(key)
@@ -312,9 +317,9 @@ export function auditSpellings(
         ? []
         : [`${quoteValue(earlierSpelling)} and ${quoteValue(name)}`]
     })
-    if (pairs.length > 0)
+    if (similarPairs.length > 0)
       return [
-        `In ${column.name}, these count as different: ${formatNameList(pairs)}. If they mean the same, spell them alike.`,
+        `In ${column.name}, these count as different: ${formatNameList(similarPairs)}. If they mean the same, spell them alike.`,
       ]
     const categoryKeysByTable = columnFinders.map(
       (findColumn) => findColumn(column.name)?.categories?.map(toNameKey) ?? [],

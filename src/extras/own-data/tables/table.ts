@@ -15,7 +15,7 @@ export const MAX_TABLE_CELLS = 50_000_000
 export const MAX_ENCODED_TABLE_BYTES = 400_000_000
 
 export interface Table {
-  /** the name of its file, or of its owner */
+  /** the name of its file, or of the party that owns its rows */
   name: string
   rows: number
   columns: Column[]
@@ -42,7 +42,10 @@ export const flagOptionNames: OptionNames = {
   types: '--types',
 }
 
-/** The category of the empty cells in a column of tick marks. */
+/**
+ * In a column whose cells are either ticked or empty, the empty ones get this category instead of
+ * counting as missing.
+ */
 export const UNTICKED = 'no (empty cell)'
 
 /** `isTyped`: the user has said what it holds, so it is not taken for an identifier. */
@@ -76,18 +79,18 @@ export function createNameLookup<Named extends { name: string }>(
 }
 
 /** Returns the table with only these rows. */
-export function selectTableRows(table: Table, positions: ArrayLike<number>): Table {
+export function selectTableRows(table: Table, rowIndices: ArrayLike<number>): Table {
   const copyCells = <Cells extends Float64Array | Int32Array>(source: Cells, target: Cells) => {
-    for (let i = 0; i < target.length; i++) target[i] = source[positions[i]]
+    for (let i = 0; i < target.length; i++) target[i] = source[rowIndices[i]]
     return target
   }
   const columns = table.columns.map((column): Column => {
     if (column.kind === 'text') return column
     return column.kind === 'category'
-      ? { ...column, codes: copyCells(column.codes, new Int32Array(positions.length)) }
-      : { ...column, values: copyCells(column.values, new Float64Array(positions.length)) }
+      ? { ...column, codes: copyCells(column.codes, new Int32Array(rowIndices.length)) }
+      : { ...column, values: copyCells(column.values, new Float64Array(rowIndices.length)) }
   })
-  return { ...table, rows: positions.length, columns }
+  return { ...table, rows: rowIndices.length, columns }
 }
 
 /**
@@ -137,14 +140,14 @@ export function splitTableByOwner(
   column: Column,
   owners: readonly string[],
 ): Table[] {
-  const positions = owners.map((): number[] => [])
+  const rowIndicesByOwner = owners.map((): number[] => [])
   for (const [row, owner] of readCategoryCodes(column, owners, table.rows).entries())
-    positions[owner]?.push(row)
+    rowIndicesByOwner[owner]?.push(row)
   const tableWithoutOwners = {
     ...table,
     columns: table.columns.filter((other) => other !== column),
   }
-  return positions.map((ownerRows, owner) => ({
+  return rowIndicesByOwner.map((ownerRows, owner) => ({
     ...selectTableRows(tableWithoutOwners, ownerRows),
     name: owners[owner],
   }))
@@ -153,9 +156,9 @@ export function splitTableByOwner(
 /** Splits the rows round-robin, so that the parts are alike even if the table is sorted. */
 export const splitTableRoundRobin = (table: Table, names: readonly string[]): Table[] =>
   names.map((name, part) => {
-    const positions = Int32Array.from(
+    const rowIndices = Int32Array.from(
       { length: Math.ceil((table.rows - part) / names.length) },
       (_, i) => part + i * names.length,
     )
-    return { ...selectTableRows(table, positions), name }
+    return { ...selectTableRows(table, rowIndices), name }
   })

@@ -57,7 +57,7 @@ export async function attachUserData(
     if (!(error instanceof ConfigError)) throw error
     const locateInFile = (flag: string) =>
       Object.entries(tableFlagPlaces).find(([flagName]) => toFlag(flagName) === flag)?.[1] ??
-      `${sweep.name}: base.${flag.slice(2)}`
+      `${sweep.name}: base.${flag.slice('--'.length)}`
     throw new ConfigError(
       error.issues.map(({ field, message }) => ({ field: locateInFile(field), message })),
     )
@@ -68,8 +68,8 @@ export async function attachUserData(
     files.derivedSettings,
     (name) => ['workers', 'partition'].includes(name) && !partitionDraft[name],
   )
-  // Unless the file fixes the model, one model is chosen on validation data and used for all runs,
-  // so that they differ only in what the file says.
+  // Unless the sweep file fixes the model, one model is chosen on validation data and used for all
+  // runs, so that the runs differ only in what the sweep file varies.
   const isModelFixed = [
     ...sweep.base,
     ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
@@ -86,8 +86,9 @@ export async function attachUserData(
     frontEnd: 'sweep',
   })
   // The hash of the examples becomes part of each run's key, so that changed data gives new runs.
-  const { parts, owners, uses: givenSplit } = await source.load(config)
-  const hash = createHash('sha256').update(owners ?? '')
+  // `givenSplit` is the split into training and test examples that came with the data.
+  const { parts, owners: ownerByExample, uses: givenSplit } = await source.load(config)
+  const hash = createHash('sha256').update(ownerByExample ?? '')
   if (givenSplit && getRunBehavior(config).keepsGivenSplit) hash.update(givenSplit)
   for (const { images, labels, targets } of parts)
     hash

@@ -70,7 +70,7 @@ export async function runComparison(
       await stopInterruptedRun(plan, actions, thisQueue.signal)
     if (plan) await trainMissingRuns(plan, comparison.simulated, actions, thisQueue.signal)
   } catch (error) {
-    // A refusal is in the log already.
+    // If the run was refused, the reason is in the log already.
     if (!(error instanceof RunRefused)) addToLog('error', getErrorMessage(error))
   } finally {
     releaseLock?.()
@@ -93,9 +93,12 @@ async function trainMissingRuns(
     if (!useLab.getState().lesson)
       await compareOnlyRuns([...records.values()].map(({ run }) => run))
     const missingRuns = listNeededRuns(plan, records).filter(({ key }) => !records.has(key))
+    // A run's `turn` is its place in the order in which the plan wants its runs trained.
     const [nextRun] = missingRuns
       .filter(({ key }) => !attemptedKeys.has(key))
       .sort((a, b) => a.turn - b.turn)
+    // A run that was trained and is still missing does not count, because a worker came or left
+    // during it.
     if (!nextRun)
       return missingRuns.length > 0 ? addToLog('warning', comparisonTexts.disturbedRuns) : undefined
     attemptedKeys.add(nextRun.key)
@@ -108,6 +111,7 @@ async function trainMissingRuns(
   }
 }
 
+/** Whether exactly as many free tabs are connected as the plan needs. */
 const hasTabsFor = (plan: SweepPlan, { room }: LabState) =>
   room.phase !== 'connecting' &&
   listFreeTabs(room).filter(({ link }) => link === 'open').length === countPlanTabs(plan)
@@ -151,11 +155,12 @@ async function stopInterruptedRun(
   signal: AbortSignal,
 ): Promise<void> {
   await waitForState((state) => hasTabsFor(plan, state), signal)
-  // The room reports its current run just after its list of tabs, so wait for one more turn.
+  // The room reports its current run just after its list of tabs, so wait for one more turn of the
+  // event loop.
   await sleep(0)
   const { run } = useLab.getState()
-  const keys = listPossibleCandidates(plan).flatMap(({ trial, runs }) =>
+  const plannedRunKeys = listPossibleCandidates(plan).flatMap(({ trial, runs }) =>
     [trial, ...runs].map(({ key }) => key),
   )
-  if (isActive(run) && keys.includes(computeRunKey(run.config))) actions.stop()
+  if (isActive(run) && plannedRunKeys.includes(computeRunKey(run.config))) actions.stop()
 }

@@ -26,7 +26,8 @@ export function startBackgroundEmbedding(): void {
     const isBackboneNeeded =
       canUseBackbone(room) &&
       (pendingImages.length > 0 || (screen === 'teach' && room.classes.length > 1))
-    // A failure is shown through the backbone's state.
+    // `unasked` means that nothing has needed the backbone yet. A failure to load it is shown
+    // through the backbone's state.
     if (isBackboneNeeded && backboneState.phase === 'unasked')
       return openBackboneThread().then(embedNext, logIgnored('data', 'loading the backbone'))
     // Embedding pauses during a run, which needs the CPU.
@@ -69,16 +70,17 @@ export function startBackgroundEmbedding(): void {
 /** Returns this tab's images of the room's classes that have no embedding yet. */
 function listUnembeddedImages(): Uint8Array[] {
   const { room } = useLab.getState()
-  const keys = new Set(room.classes.map(({ key }) => key))
+  const classKeys = new Set(room.classes.map(({ key }) => key))
   const ownImages = useOwnImages
     .getState()
-    .pictures.flatMap(({ key, bytes }) => (keys.has(key) ? [bytes] : []))
+    .pictures.flatMap(({ key, bytes }) => (classKeys.has(key) ? [bytes] : []))
   return ownImages.filter((image) => !embeddingByImage.has(image))
 }
 
 /**
- * The backbone is not used with simulated workers ("friends"). Their sketches are neater than a
- * person's, so its embeddings would also encode who drew them, and do no better than pixels.
+ * The backbone is not used with the simulated workers ("friends") that join a user who is alone.
+ * Their drawings are neater than a person's, so the embeddings would also encode who drew an image,
+ * and do no better than pixels.
  */
 export const canUseBackbone = (room: LabState['room']): boolean =>
   listSimulatedFriends(room).length === 0

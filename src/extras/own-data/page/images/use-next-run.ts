@@ -32,6 +32,7 @@ export function useNextRun(onStart: () => void) {
   const backbone = useBackboneChoice(openedModel?.trained)
   // Until the user chooses, the next run has the image size of the last one.
   const [sizeChoice, setUsesLargeImages] = useState<boolean | null>(null)
+  // `photos` is the stored name for starting from the pretrained backbone.
   const usesLargeImages =
     sizeChoice ?? (lastConfig?.pictureSize === 64 && lastConfig.startFrom !== 'photos')
   const imageSize = chooseImageSize(room, usesLargeImages)
@@ -76,7 +77,7 @@ export function useNextRun(onStart: () => void) {
  * Decides whether the next run starts from the pretrained backbone. For a model from a file, that
  * is fixed.
  */
-function useBackboneChoice(openedModel?: TrainedModel) {
+function useBackboneChoice(modelFromFile?: TrainedModel) {
   const room = useLab((state) => state.room)
   const localStatus = useBackbone(getBackboneStatus)
   const [isWanted, setWanted] = useState(true)
@@ -84,7 +85,7 @@ function useBackboneChoice(openedModel?: TrainedModel) {
   const isAvailable =
     canUseBackbone(room) && localStatus !== 'missing' && tabsWithoutBackbone.length === 0
   // A model with `rowsFrom` was trained on the backbone's embeddings.
-  const isUsed = openedModel ? openedModel.rowsFrom !== undefined : isAvailable && isWanted
+  const isUsed = modelFromFile ? modelFromFile.rowsFrom !== undefined : isAvailable && isWanted
   return {
     localStatus,
     tabsWithoutBackbone,

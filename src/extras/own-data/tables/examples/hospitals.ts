@@ -130,9 +130,18 @@ const [SURNAME_STARTS, SURNAME_ENDS] = [
   'by croft dale field ford ley ton wick',
 ].map((parts) => parts.split(' '))
 
-/** Share of a hospital's patients who have one of its usual diagnoses for certain. */
+/**
+ * The share of a hospital's patients whose diagnosis is drawn from its typical ones instead of from
+ * all.
+ */
 const TYPICAL_SHARE = 0.5
-const [FIRST_DAY_MS, DAY_MS] = [Date.UTC(2024, 0, 1), 86_400_000]
+const FIRST_DAY_MS = Date.UTC(2024, 0, 1)
+const DAY_MS = 86_400_000
+/** The chance that a hospital leaves out its `oftenMissingColumn`. */
+const MISSING_PROBABILITY = 0.15
+const BASE_DAYS_IN_HOSPITAL = 7
+/** A patient whose risk is above this is readmitted. */
+const READMISSION_THRESHOLD = 0.5
 
 /**
  * Returns the lines of the CSV file. Of the first three seeds, the default shows the gain from
@@ -172,14 +181,15 @@ function generatePatient(
   for (const [column, [mean, deviation, decimals, risk, days]] of Object.entries(MEASUREMENTS)) {
     const zScore = Math.max(-3, Math.min(3, drawNormal() + (shifts[column] ?? 0)))
     cells[column] =
-      column === oftenMissingColumn && random.uniform() < 0.15
+      column === oftenMissingColumn && random.uniform() < MISSING_PROBABILITY
         ? ''
         : (mean + zScore * deviation).toFixed(decimals)
     effects.push([risk * zScore, days * zScore])
   }
-  cells['days in hospital'] = String(
-    Math.max(1, Math.round(7 + sum(effects.map(([, days]) => days)) + 1.2 * drawNormal())),
-  )
-  cells.readmitted = sum(effects.map(([risk]) => risk)) + 0.3 * drawNormal() > 0.5 ? 'yes' : 'no'
+  const noisyDays =
+    BASE_DAYS_IN_HOSPITAL + sum(effects.map(([, days]) => days)) + 1.2 * drawNormal()
+  cells['days in hospital'] = String(Math.max(1, Math.round(noisyDays)))
+  const noisyRisk = sum(effects.map(([risk]) => risk)) + 0.3 * drawNormal()
+  cells.readmitted = noisyRisk > READMISSION_THRESHOLD ? 'yes' : 'no'
   return cells
 }
