@@ -332,7 +332,7 @@ export {
   type TrainingLoop,
   timeLoops,
 } from './selection/training-loop.ts'
-export { TUNING_TURN_TIMEOUT_MS, type TuningStore } from './selection/tuning-store.ts'
+export { TUNING_LOCK_TIMEOUT_MS, type TuningStore } from './selection/tuning-store.ts'
 export { getWorkload, measureSustainedStepMs } from './selection/workload.ts'
 
 // A run's settings: their schema, recipes, validation and stored versions.

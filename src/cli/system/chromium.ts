@@ -21,7 +21,7 @@ class ChromiumError extends Error {
 
 /**
  * Makes sure that a window can be opened. Only Linux is ever without a display.
- * @throws ConfigError about `field`
+ * @throws ConfigError that names `field`, the option that asks for a window
  */
 export function checkDisplay(field: string): void {
   if (process.platform !== 'linux' || process.env.DISPLAY || process.env.WAYLAND_DISPLAY) return

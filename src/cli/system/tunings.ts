@@ -8,7 +8,7 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { logIgnored, TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
+import { logIgnored, TUNING_LOCK_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
 const LOCK_POLL_MS = 100
@@ -40,7 +40,7 @@ async function acquireTuningLock(): Promise<() => void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
       const lockStats = await stat(lockFile).catch(() => null)
-      if (lockStats && Math.abs(Date.now() - lockStats.mtimeMs) > TUNING_TURN_TIMEOUT_MS)
+      if (lockStats && Math.abs(Date.now() - lockStats.mtimeMs) > TUNING_LOCK_TIMEOUT_MS)
         await rm(lockFile, { force: true })
     }
 }

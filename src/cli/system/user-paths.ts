@@ -32,9 +32,12 @@ const USER_DATA_PREFIX = /^(?:folder|texts|table):/
  * a folder of this user.
  */
 export function resolveDefaultPath(filePath: string): string {
-  const isResult =
+  const isInProjectResults =
     /^results(?=$|[\\/])/.test(filePath) && startFolder === path.resolve(projectFolder)
-  return path.relative('', isResult ? placeFor(filePath) : path.join(startFolder, filePath)) || '.'
+  return (
+    path.relative('', isInProjectResults ? placeFor(filePath) : path.join(startFolder, filePath)) ||
+    '.'
+  )
 }
 
 /** Replaces `~` by the home folder, in case the shell has not done so. */

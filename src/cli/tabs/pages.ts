@@ -58,7 +58,7 @@ export interface OpenTabsOptions {
  */
 export async function openTabs(
   context: BrowserContext,
-  address: string,
+  labUrl: string,
   options: OpenTabsOptions,
 ): Promise<Page[]> {
   const { count, drawnCount, existingPages = [], onPage, signal } = options
@@ -69,7 +69,7 @@ export async function openTabs(
     onPage?.(page, openedCount)
     if (openedCount >= drawnCount) await hidePage(page)
     await forwardDebugLog(page, pages.length)
-    await loadPage(page, address)
+    await loadPage(page, labUrl)
     await waitForLinks([page], pages.length, signal)
   }
   await waitForLinks(pages, pages.length, signal)
@@ -92,17 +92,17 @@ async function forwardDebugLog(page: Page, tabNumber: number): Promise<void> {
   })
 }
 
-async function loadPage(page: Page, address: string): Promise<void> {
-  const response = await page.goto(address).catch((error) => {
+async function loadPage(page: Page, labUrl: string): Promise<void> {
+  const response = await page.goto(labUrl).catch((error) => {
     if (page.isClosed() || !page.context().browser()?.isConnected()) throw error
     const advice = 'is the lab running, and is there no proxy or firewall between it and Chromium?'
     throw new TabsError(
-      `a tab could not load ${address} (${extractPlaywrightReason(error)}); ${advice}`,
+      `a tab could not load ${labUrl} (${extractPlaywrightReason(error)}); ${advice}`,
     )
   })
   if (response && !response.ok())
     throw new TabsError(
-      `a tab could not load ${address} (HTTP ${response.status()}); is this the lab's address?`,
+      `a tab could not load ${labUrl} (HTTP ${response.status()}); is this the lab's address?`,
     )
 }
 
@@ -112,7 +112,7 @@ async function loadPage(page: Page, address: string): Promise<void> {
  */
 export async function waitForLinks(
   pages: readonly Page[],
-  count: number,
+  tabCount: number,
   signal?: AbortSignal,
 ): Promise<void> {
   for (const page of pages) {
@@ -123,12 +123,12 @@ export async function waitForLinks(
       for (; ; await sleep(POLL_MS)) {
         // A page that hangs would never answer.
         state = await raceWithAbort(readPageState(page), stopSignal)
-        if (countLinkedTabs(state) === count) break
+        if (countLinkedTabs(state) === tabCount) break
       }
     } catch (error) {
       if (error !== timeoutSignal.reason) throw error
       const problem = state
-        ? `${countLinkedTabs(state)} instead of ${count} tabs found each other`
+        ? `${countLinkedTabs(state)} instead of ${tabCount} tabs found each other`
         : 'a tab did not answer'
       const reason = state?.room.message
         ? `: ${state.room.message}`

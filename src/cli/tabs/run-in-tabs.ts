@@ -41,7 +41,7 @@ export async function runInTabs(
       signal: recorder.signal,
     })
     if (shards) await cluster.distributeShards(shards, recorder.signal)
-    const { summary, model } = await cluster.train(
+    const { summary, model: modelFile } = await cluster.train(
       config,
       {
         ...recorder,
@@ -54,11 +54,11 @@ export async function runInTabs(
       },
       savedWorkers,
     )
-    if (model) {
-      const averagedWeights = readSafetensors(model).weights
+    if (modelFile) {
+      const averagedWeights = readSafetensors(modelFile).weights
       const localModels = isPersonalized(config)
         ? await cluster.readLocalModels()
-        : [{ rank: 0, file: model }]
+        : [{ rank: 0, file: modelFile }]
       // The recorder gets two models for each worker: the average of all, and the worker's own.
       for (const { rank, file } of localModels)
         recorder.onInsight({

@@ -38,6 +38,7 @@ export class WorkerStateTransfer {
    */
   constructor(private readonly options: { hasServer: boolean }) {}
 
+  /** Returns the interface through which a checkpoint saves and restores the worker of a tab. */
   createRoomMember = (page: Page): RoomMember => ({
     // A page that is being reloaded has no worker.
     hasWorker: (worker) =>
@@ -50,9 +51,9 @@ export class WorkerStateTransfer {
 
   private async restore(page: Page, worker: SimulatedWorkerState): Promise<void> {
     const url = `/states/${randomUUID()}`
-    const file = new Blob(await packWorker(worker))
+    const packedState = new Blob(await packWorker(worker))
     const isStateUrl = ({ pathname }: URL) => pathname === url
-    this.downloadsByUrl.set(url, file)
+    this.downloadsByUrl.set(url, packedState)
     try {
       if (!this.options.hasServer)
         await page.route(isStateUrl, async (route) =>
@@ -60,7 +61,7 @@ export class WorkerStateTransfer {
         )
       await page.evaluate(({ url, size }) => window.lab.checkpoints.restoreOwn(url, size), {
         url,
-        size: file.size,
+        size: packedState.size,
       })
       await page.unroute(isStateUrl)
     } finally {
@@ -70,10 +71,10 @@ export class WorkerStateTransfer {
 
   private async readRequestedRange(url: string): Promise<Buffer | undefined> {
     const { pathname, searchParams } = new URL(url, 'http://localhost')
-    const piece = this.downloadsByUrl
+    const range = this.downloadsByUrl
       .get(pathname)
       ?.slice(Number(searchParams.get('start')), Number(searchParams.get('end')))
-    return piece && Buffer.from(await piece.arrayBuffer())
+    return range && Buffer.from(await range.arrayBuffer())
   }
 
   /**

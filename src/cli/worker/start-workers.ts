@@ -42,7 +42,7 @@ export interface WorkersOptions {
 /** Lets `count` workers join a room, and spreads their training over threads. */
 export function startHeadlessWorkers({
   invitation,
-  count,
+  count: workerCount,
   getWorkerName,
   cores,
   backend,
@@ -55,10 +55,10 @@ export function startHeadlessWorkers({
   // WebGPU works only in one thread of a process, which is enough to keep the GPU busy.
   const usesGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
   const workersByThread: TrainingThreadData['workers'][] = Array.from(
-    { length: usesGpu ? 1 : Math.min(count, cores) },
+    { length: usesGpu ? 1 : Math.min(workerCount, cores) },
     () => [],
   )
-  const workers = Array.from({ length: count }, (_, i) => {
+  const workers = Array.from({ length: workerCount }, (_, i) => {
     const { port1: mainPort, port2: threadPort } = new MessageChannel()
     const folder = stateFolder === undefined ? null : path.join(stateFolder, String(i + 1))
     workersByThread[i % workersByThread.length].push({
@@ -70,13 +70,13 @@ export function startHeadlessWorkers({
       invitation,
       name: getWorkerName(i),
       storage: folder === null ? undefined : openFolderTabStorage(folder),
-      maxDialing: count > MAX_WORKERS_CONNECTING_IN_PARALLEL ? 1 : undefined,
+      maxDialing: workerCount > MAX_WORKERS_CONNECTING_IN_PARALLEL ? 1 : undefined,
       extras,
       post: (command, transfer = []) => mainPort.postMessage(command, transfer),
     })
     worker.tab.coordinator.updateAbout({ computer: identifyComputer(invitation.room) })
     mainPort.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.handleWorkerEvent(data)
-    mainPort.postMessage({ type: 'cores', maxCount: Math.max(1, Math.floor(cores / count)) })
+    mainPort.postMessage({ type: 'cores', maxCount: Math.max(1, Math.floor(cores / workerCount)) })
     return worker
   })
   for (const workers of workersByThread)

@@ -29,8 +29,9 @@ setWebGpuInstaller(installWebGpu)
 const chooseThreadBackend: typeof chooseBackend = async (requestedBackend) => {
   const effectiveBackend = requestedBackend === 'auto' ? defaultBackend : requestedBackend
   // Outside a browser, `auto` considers the GPU only when it is told to.
-  const autoSeesGpu = true
-  if (effectiveBackend !== 'auto' || hasGpu) return chooseBackend(effectiveBackend, autoSeesGpu)
+  const autoConsidersGpu = true
+  if (effectiveBackend !== 'auto' || hasGpu)
+    return chooseBackend(effectiveBackend, autoConsidersGpu)
   return {
     ...(await chooseBackend('simd')),
     reason: 'the compiled engine on the CPU, because this computer has no GPU',

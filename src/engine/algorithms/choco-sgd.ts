@@ -60,8 +60,8 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       // models apart.
       async onRosterChange(context) {
         const meanModel = scratch.set(x)
-        // It is sent as a residual, because a vector that is sent as `model` would be kept as this
-        // worker's model.
+        // `makeCommon` averages the vector over all workers. It is sent under the key `residual`,
+        // because a vector that is sent as `model` would be kept as this worker's model.
         await context.makeCommon({ residual: meanModel })
         copies.restart(meanModel)
       },

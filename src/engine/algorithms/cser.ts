@@ -11,10 +11,12 @@ const hyperparameters = z.object({
 })
 
 /**
- * Communication-efficient SGD with error reset: each worker applies at once what it does not send,
- * and every H steps the workers synchronize these residuals.
+ * Communication-efficient SGD with error reset. Each worker sends a compressed part of its update
+ * p, and applies the rest r at once to its own model. e adds up these unsent parts, and every H
+ * steps the workers synchronize it. x_i - e_i is always the same on all workers.
  *
- * x_i - e_i is always the same on all workers. C2 is the run's compressor, C1 its reset compressor.
+ * In the pseudocode, C2 is the run's compressor, and C1 its reset compressor. The equations call
+ * them C and C'.
  */
 export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'cser',
@@ -66,11 +68,11 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
         p.set(m)
         if (nesterov) p.scale(beta).add(1, g)
         p.scale(context.learningRate)
-        const sent = await compressor.compress(p, context.step)
-        const mean = await context.averageMessage(sent)
+        const sentUpdate = await compressor.compress(p, context.step)
+        const meanUpdate = await context.averageMessage(sentUpdate)
         // The residual r is computed in place, since p is not needed again.
-        const r = p.addMessage(-1, sent)
-        x.addMessage(-1, mean).add(-1, r)
+        const r = p.addMessage(-1, sentUpdate)
+        x.addMessage(-1, meanUpdate).add(-1, r)
         e.add(-1, r)
         if ((context.step + 1) % resetInterval !== 0) return
         const sentResidual = await resetCompressor.compress(e, context.step)

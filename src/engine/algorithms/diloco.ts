@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { beta, coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
+import { beta, coefficientField, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
 import { takeMomentumStep } from '../optimizers/sgd.ts'
 import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  outerBeta: coefficient(0.9, 'Momentum coefficient of the outer step'),
+  outerBeta: coefficientField(0.9, 'Momentum coefficient of the outer step'),
   outerLr: outerLr(0.7),
   localSteps: localSteps.default(10),
   weighted: z

@@ -9,7 +9,7 @@ const hyperparameters = z.object({ beta, nesterov })
 
 /**
  * DMSGD: momentum SGD on the exact mean gradient of all workers, so they all keep the same model.
- * With beta = 0 it is PSGD, and with another optimizer ordinary data-parallel training.
+ * With beta = 0 it is parallel SGD, and with another optimizer ordinary data-parallel training.
  *
  * Equation 3 of the GMC paper (arXiv 1905.12948), which calls it global momentum.
  */
@@ -34,9 +34,9 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['gradient'],
   hyperparameters,
   stepsPerRound: () => 1,
-  create(momentum, parts) {
+  create(momentumSettings, parts) {
     const { model: x, memory } = parts
-    const takeStep = createLocalStep(parts, momentum)
+    const takeStep = createLocalStep(parts, momentumSettings)
     const meanGradient = memory.scratch()
     return {
       model: x,

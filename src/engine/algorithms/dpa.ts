@@ -10,7 +10,7 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import { z } from 'zod'
-import { beta, fraction, positiveFraction } from '../optimizers/hyperparameters.ts'
+import { beta, fractionField, positiveFractionField } from '../optimizers/hyperparameters.ts'
 import { exchange, line } from '../rules/notation.ts'
 import type { Equation } from '../rules/typeset.ts'
 import { REDUCED_PULL_NOTE } from './pull.ts'
@@ -33,11 +33,11 @@ const MIN_FIRST_TO_LAST_WEIGHT = 2.5
 
 const hyperparameters = z.object({
   beta,
-  momentumRate: fraction(
+  momentumRate: fractionField(
     0.8,
     'How much of the quasi-global momentum is replaced by the last movement at each step',
   ),
-  averagingStart: positiveFraction(
+  averagingStart: positiveFractionField(
     0.005,
     `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FIRST_TO_LAST_WEIGHT} times the last weight`,
   ),
@@ -49,7 +49,7 @@ const hyperparameters = z.object({
     .describe(
       'Weight of the fast iterate in the model’s moving average at the end, times the number of steps',
     ),
-  warmupShare: fraction(0.25, 'Share of the run over which the learning rate rises from zero'),
+  warmupShare: fractionField(0.25, 'Share of the run over which the learning rate rises from zero'),
 })
 
 export const fastIterateLines: Equation[] = [

@@ -4,7 +4,11 @@
  */
 
 import { z } from 'zod'
-import { coefficient, localSteps, positiveFraction } from '../optimizers/hyperparameters.ts'
+import {
+  coefficientField,
+  localSteps,
+  positiveFractionField,
+} from '../optimizers/hyperparameters.ts'
 import { exchange, gradientStep, line, meanOverWorkers } from '../rules/notation.ts'
 import type { Equation } from '../rules/typeset.ts'
 import { createWithOuterStep } from './outer-step.ts'
@@ -17,9 +21,9 @@ const hyperparameters = z.object({
     .max(10)
     .default(0.02)
     .describe('Learning rate of the outer step: about how far each parameter moves in a round'),
-  outerBeta: coefficient(0.9, 'Momentum coefficient of the outer step'),
-  squareBeta: coefficient(0.99, 'How much of the old mean square is kept in each round'),
-  tau: positiveFraction(1e-3, 'Added to the root mean square: larger values adapt less'),
+  outerBeta: coefficientField(0.9, 'Momentum coefficient of the outer step'),
+  squareBeta: coefficientField(0.99, 'How much of the old mean square is kept in each round'),
+  tau: positiveFractionField(1e-3, 'Added to the root mean square: larger values adapt less'),
   localSteps,
 })
 

@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
+import { coefficientField, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
 import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
-  outerBeta: coefficient(0.9, 'Momentum coefficient of the outer step; 0 is FedAvg'),
+  outerBeta: coefficientField(0.9, 'Momentum coefficient of the outer step; 0 is FedAvg'),
   serverLr: outerLr(1),
   localSteps,
 })

@@ -55,34 +55,36 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const takeStep = createLocalStep(parts)
     const p = memory.vector('own')
     const u = memory.vector('u')
-    const start = memory.scratch().set(x)
+    const roundStartModel = memory.scratch().set(x)
     return {
       model: x,
       async step(context) {
         const g = await context.gradient(x)
         await takeStep(
           x,
-          g.add(dynamicAlpha, x).add(-dynamicAlpha, start).add(dynamicAlpha, p),
+          g.add(dynamicAlpha, x).add(-dynamicAlpha, roundStartModel).add(dynamicAlpha, p),
           context,
         )
         if ((context.step + 1) % localSteps !== 0) return
-        const { share, includesThisWorker: takesPart } = context.participation ?? {
-          share: 1,
-          includesThisWorker: true,
-        }
-        if (takesPart) p.add(1, x).add(-1, start)
+        const { share: participantShare, includesThisWorker: takesPart } =
+          context.participation ?? {
+            share: 1,
+            includesThisWorker: true,
+          }
+        if (takesPart) p.add(1, x).add(-1, roundStartModel)
         await context.average({ model: x })
-        u.add(share, x).add(-share, start)
+        u.add(participantShare, x).add(-participantShare, roundStartModel)
         x.add(1, u)
-        start.set(x)
+        roundStartModel.set(x)
       },
       async onRosterChange(context) {
         x.add(-1, u)
         await context.makeCommon({ model: x })
         u.set(p)
+        // u becomes the mean of p over the present workers. It is sent under the key `momentum`.
         await context.average({ momentum: u })
         x.add(1, u)
-        start.set(x)
+        roundStartModel.set(x)
       },
       evaluationPoint(into) {
         into.set(x).add(-1, u)

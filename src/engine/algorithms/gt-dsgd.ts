@@ -8,11 +8,12 @@ const hyperparameters = z.object({})
 
 /**
  * Gradient tracking: each worker steps along its tracker v, an estimate of the mean gradient that
- * gossip keeps up to date.
+ * gossip keeps up to date. Over all workers, the trackers always have the same sum as the
+ * gradients.
  *
- * Over all workers, the trackers always have the same sum as the gradients. With SGD, this is the
- * adapt-then-combine form. Other optimizers step after the round: they are not linear, so they need
- * the mixed tracker, which is closer to the mean gradient.
+ * With SGD, a worker steps first and then gossips (adapt-then-combine). Other optimizers step after
+ * the gossip: they are not linear, so they need the mixed tracker, which is closer to the mean
+ * gradient.
  */
 export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsgd',
@@ -61,7 +62,8 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         await takeOptimizerStep?.(x, g.set(v), context)
       },
       async onRosterChange(context) {
-        // The sum of v - g_before over the workers must be zero.
+        // Workers have joined or left. Centering makes the sum of v - g_before over the workers
+        // zero again, as gradient tracking requires.
         v.add(-1, lastGradient)
         const scratch = memory.space.zeros()
         await centerAcrossWorkers(v, scratch, context).finally(() => scratch.dispose())

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { beta, fraction, localSteps, s } from '../optimizers/hyperparameters.ts'
+import { beta, fractionField, localSteps, s } from '../optimizers/hyperparameters.ts'
 import { centerAcrossWorkers } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
@@ -19,7 +19,7 @@ const hyperparameters = z.object({
     .describe(
       'When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them, and is not gossiped. each-step, as in the summary of the paper: it follows every gradient, and is gossiped (half as many bytes again)',
     ),
-  trackingStrength: fraction(
+  trackingStrength: fractionField(
     1,
     'How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none',
   ),

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { fraction } from '../optimizers/hyperparameters.ts'
+import { fractionField } from '../optimizers/hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
-  mu: fraction(0.9, 'How much of the correction is applied: 0 is D-PSGD, 1 is D2'),
+  mu: fractionField(0.9, 'How much of the correction is applied: 0 is D-PSGD, 1 is D2'),
 })
 
 /**

@@ -6,7 +6,8 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta })
 
 /**
- * Momentum tracking: gradient tracking of the momentum instead of the gradient, combine-then-adapt.
+ * Momentum tracking: gradient tracking of the momentum u instead of the gradient. A worker gossips
+ * first and then steps (combine-then-adapt).
  *
  * The corrections c always sum to zero over the workers. Takezawa et al.: Momentum tracking (2022).
  */

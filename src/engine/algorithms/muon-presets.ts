@@ -4,14 +4,14 @@
  */
 
 import { z } from 'zod'
-import { beta, coefficient } from '../optimizers/hyperparameters.ts'
+import { beta, coefficientField } from '../optimizers/hyperparameters.ts'
 import { optimizerSchema } from '../optimizers/index.ts'
 import { exchange, line, meanOverWorkers } from '../rules/notation.ts'
 import { dmsgd } from './dmsgd.ts'
 import { gtDsgd } from './gt-dsgd.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
-const hyperparameters = z.object({ beta: coefficient(0.8, String(beta.description)) })
+const hyperparameters = z.object({ beta: coefficientField(0.8, String(beta.description)) })
 
 const createMuonConfig = ({ beta }: { beta?: unknown }) =>
   optimizerSchema.parse({ id: 'muon', matrixBeta: beta })

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { beta, coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
+import { beta, coefficientField, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
 import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  pairBeta: coefficient(
+  pairBeta: coefficientField(
     0.5,
     'Momentum coefficient of the outer step, which a worker takes with its partner',
   ),

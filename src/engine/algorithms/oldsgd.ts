@@ -4,17 +4,17 @@ import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /**
- * One local step by default: with several, models drift much further apart than with D-SUM, which
- * mixes the steps too.
+ * The default is one local step. With several, models drift much further apart than with the
+ * algorithm D-SUM, which gossips the result of the local steps too.
  */
 const hyperparameters = z.object({ beta, localSteps: localSteps.default(1) })
 
 /**
  * OLDSGD: workers take local steps while their models are on the way to the neighbors.
  *
- * x_start, the model before the K steps, is sent before they begin. So a round takes only as long
- * as the slower of computing and sending. m stays with its worker; the paper has no momentum (beta
- * = 0).
+ * x_start, the model before the K local steps, is sent before they begin. So a round takes only as
+ * long as the slower of computing and sending. The momentum m is never sent; the paper has no
+ * momentum (beta = 0).
  *
  * Zhou, Pu: Accelerating decentralized optimization via overlapping local steps (2026, arXiv
  * 2601.01493). With one local step and without momentum it is D-PSGD as Lian et al. (2017) wrote
@@ -44,8 +44,8 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ beta, localSteps }, parts) {
     const { model: x, memory } = parts
     const takeStep = createLocalStep(parts, { beta })
-    const start = memory.scratch()
-    const mixedStart = memory.scratch()
+    const roundStartModel = memory.scratch()
+    const mixedStartModel = memory.scratch()
     const isMixing = memory.value('is mixing', false)
     // `endMix` completes the gossip that began with the round. A run that stops within a round
     // completes that gossip before it is saved. When the run is continued, `endMix` is undefined,
@@ -55,16 +55,16 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       async step(context) {
         if (context.step % localSteps === 0) {
-          start.set(x)
-          mixedStart.set(x)
-          endMix = await context.beginMix({ model: mixedStart })
+          roundStartModel.set(x)
+          mixedStartModel.set(x)
+          endMix = await context.beginMix({ model: mixedStartModel })
           isMixing.value = true
         }
         await takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0 || !isMixing.value) return
         await (endMix ?? context.mixSideData)?.()
         isMixing.value = false
-        x.add(-1, start).add(1, mixedStart)
+        x.add(-1, roundStartModel).add(1, mixedStartModel)
       },
       async onRosterChange() {
         isMixing.value = false

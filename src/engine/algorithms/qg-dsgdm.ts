@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { beta, coefficient, nesterov } from '../optimizers/hyperparameters.ts'
+import { beta, coefficientField, nesterov } from '../optimizers/hyperparameters.ts'
 import { takeMomentumStep } from '../optimizers/sgd.ts'
 import { formatStepDirection } from './pseudocode.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  mu: coefficient(
+  mu: coefficientField(
     0.9,
     'How much of the old quasi-global momentum is kept at each step (in gut and qg-gutm: how much of the correction is applied)',
   ),

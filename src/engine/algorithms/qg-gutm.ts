@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { beta, coefficient } from '../optimizers/hyperparameters.ts'
+import { beta, coefficientField } from '../optimizers/hyperparameters.ts'
 import { formatPullFactor, REDUCED_PULL_NOTE } from './pull.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  mu: coefficient(
+  mu: coefficientField(
     0.06,
     'How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept)',
   ),

@@ -1,14 +1,14 @@
-import { fraction } from '../optimizers/hyperparameters.ts'
+import { fractionField } from '../optimizers/hyperparameters.ts'
 import { formatPullFactor } from './pull.ts'
 import { createQgDsum, qgDsum } from './qg-dsum.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = qgDsum.hyperparameters.extend({
-  trackerGain: fraction(
+  trackerGain: fractionField(
     0.05,
     'How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM',
   ),
-  trackerDecay: fraction(0.97, 'How much of the old correction is kept in each round'),
+  trackerDecay: fractionField(0.97, 'How much of the old correction is kept in each round'),
 })
 
 /**

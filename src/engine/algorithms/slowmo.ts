@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { beta, coefficient, localSteps } from '../optimizers/hyperparameters.ts'
+import { beta, coefficientField, localSteps } from '../optimizers/hyperparameters.ts'
 import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  slowBeta: coefficient(0.5, 'Momentum coefficient of the slow step'),
+  slowBeta: coefficientField(0.5, 'Momentum coefficient of the slow step'),
   slowLr: z
     .number()
     .positive()

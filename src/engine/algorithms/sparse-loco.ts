@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { beta, fraction, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
+import { beta, fractionField, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
 import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  errorBeta: fraction(
+  errorBeta: fractionField(
     0.95,
     'How much of the error residual is kept from one round to the next; 1 keeps everything',
   ),
@@ -58,22 +58,22 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const { model: x, memory, compressor } = parts
     const takeStep = createLocalStep(parts, { beta })
     const e = memory.vector('e')
-    const start = memory.scratch().set(x)
+    const roundStartModel = memory.scratch().set(x)
     return {
       model: x,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0) return
-        e.scale(errorBeta).add(1, start).add(-1, x)
-        const sent = await compressor.compress(e, context.step)
-        const mean = await context.averageMessage(sent, { overSenders, kind: 'model' })
-        e.addMessage(-1, sent)
-        x.set(start).addMessage(-outerLr, mean)
-        start.set(x)
+        e.scale(errorBeta).add(1, roundStartModel).add(-1, x)
+        const sentMessage = await compressor.compress(e, context.step)
+        const mean = await context.averageMessage(sentMessage, { overSenders, kind: 'model' })
+        e.addMessage(-1, sentMessage)
+        x.set(roundStartModel).addMessage(-outerLr, mean)
+        roundStartModel.set(x)
       },
       async onRosterChange(context) {
         await context.makeCommon({ model: x })
-        start.set(x)
+        roundStartModel.set(x)
       },
     }
   },

@@ -26,6 +26,7 @@ import type { OwnGraph } from '../topology/graphs.ts'
  */
 export interface StepContext {
   readonly rank: number
+  /** The number of workers in the roster. */
   readonly size: number
   /** number of gradient steps before this one */
   readonly step: number
@@ -141,8 +142,9 @@ export interface Algorithm {
    */
   correction?(into: Vector): void
   /**
-   * For compressed gossip on a fixed graph: writes the direction in which the public copies pull
-   * the model. These directions sum to zero over the workers as long as all copies are right.
+   * For compressed gossip on a fixed graph: writes the direction in which the public copies of the
+   * models (compressed/public-copies.ts) pull this model. These directions sum to zero over the
+   * workers as long as all copies are right.
    */
   writeCopiesPull?(into: Vector): void
 }
@@ -159,8 +161,8 @@ export interface AlgorithmParts extends LocalStepParts {
   /** whether the mixing matrix changes from round to round; default false */
   isGraphChanging?: boolean
   /**
-   * The share of gossip's change to the model that a quasi-global momentum can add on the run's
-   * graph (pull.ts); default 1.
+   * For algorithms with quasi-global momentum: the fraction of gossip's change to the model that
+   * the momentum can take in on the run's graph (pull.ts); default 1.
    */
   pull?: number
   /** the length of the run, for algorithms with schedules of their own */
@@ -243,9 +245,9 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    */
   ownOptimizer?(hyperparameters: Readonly<Record<string, unknown>>): OptimizerConfig
   /**
-   * For algorithms that need other learning rates than momentum SGD. `plain` is for models without
-   * a recipe. Those with one multiply their rate by `rateFactor`, and keep their schedule unless
-   * `schedule` replaces it.
+   * For algorithms that need other learning rates than momentum SGD. A recipe is a model's tuned
+   * training settings. `plain` is for models without one. Models with a recipe multiply their
+   * learning rate by `rateFactor`, and keep their schedule unless `schedule` replaces it.
    */
   recipe?: {
     plain: { learningRate: number; schedule?: 'linear' }

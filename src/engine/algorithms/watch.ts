@@ -25,8 +25,8 @@ const ROUND_METHODS = [
 ] as const
 
 /**
- * Takes a step, and calls `record` for each mark. If a mark is recorded several times, the last
- * time counts.
+ * Takes a step, and calls `record` with each vector of `STEP_MARKS`. If a mark is recorded several
+ * times, the last time counts.
  */
 export async function takeObservedStep(
   algorithm: Algorithm,

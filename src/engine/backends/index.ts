@@ -1,5 +1,7 @@
 /*
- * Opens the backends. Each one's code is loaded only when it is first needed.
+ * Opens the compute backends: wgsl (our WebGPU kernels), simd with its variants fma and int16 (our
+ * WebAssembly kernels), and those of TensorFlow.js. Each one's code is loaded only when it is first
+ * needed.
  */
 
 import type { Batch } from '../data/stored-images.ts'
@@ -59,7 +61,8 @@ export const loadGpuEstimator = () => import('./wgsl/estimate.ts')
 export const loadPlanBytes = () => import('./simd/plan-bytes.ts')
 
 /**
- * What another thread must expose, so that its port can be passed to a backend's `shareBatches`.
+ * Returns the functions that a helper thread must expose, so that its port can be passed to a
+ * backend's `shareBatches`.
  */
 export const openHelper = async (backend: BackendName) =>
   (await import('./simd/helpers.ts')).createHelperFunctions(backend)

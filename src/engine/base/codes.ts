@@ -17,14 +17,15 @@ export const CODE_GROUP_SIZE = 64
 export const isQuantizedBits = (bits: number): bits is QuantizedBits =>
   [1, 2, 4, 8, 16].includes(bits)
 
-export const headerBytes = (bits: QuantizedBits) => (bits === 1 ? 2 : 4)
-export const codesStart = (count: number, bits: QuantizedBits) =>
-  Math.ceil(count / CODE_GROUP_SIZE) * headerBytes(bits)
+export const countHeaderBytes = (bits: QuantizedBits) => (bits === 1 ? 2 : 4)
+/** Returns the byte offset of the first code, which follows the headers of all groups. */
+export const getCodesOffset = (count: number, bits: QuantizedBits) =>
+  Math.ceil(count / CODE_GROUP_SIZE) * countHeaderBytes(bits)
 export const largestCode = (bits: number) => (1 << (bits - 1)) - 1
 
 /** Returns the number of bytes that `count` values take, with their headers. */
 export const countValueBytes = (count: number, bits?: QuantizedBits): number =>
-  bits ? codesStart(count, bits) + Math.ceil((count * bits) / 8) : 4 * count
+  bits ? getCodesOffset(count, bits) + Math.ceil((count * bits) / 8) : 4 * count
 
 const scratchFloat = new Float32Array(1)
 const scratchBits = new Uint32Array(scratchFloat.buffer)
@@ -45,38 +46,39 @@ export function multiplyCodesBySign(
   sign: -1 | 0,
 ): Uint8Array {
   if (sign === 0) return new Uint8Array(codes.length)
-  const headersEnd = codesStart(count, bits)
-  const floatBytes = bits > 2 ? 4 : 2
-  const hasSignBit = (at: number) => at < headersEnd && at % floatBytes === floatBytes - 1
+  const headersEnd = getCodesOffset(count, bits)
+  const headerFloatBytes = bits > 2 ? 4 : 2
+  const hasSignBit = (at: number) =>
+    at < headersEnd && at % headerFloatBytes === headerFloatBytes - 1
   return codes.map((byte, at) => (hasSignBit(at) ? byte ^ 0x80 : byte))
 }
 
 /** Decodes `count` values. Any bytes of the right length are valid codes. */
 export function decodeCodes(codes: Uint8Array, count: number, bits: QuantizedBits): Float32Array {
   const view = new DataView(codes.buffer, codes.byteOffset, codes.length)
-  const start = codesStart(count, bits)
+  const codesOffset = getCodesOffset(count, bits)
   const values = new Float32Array(count)
   const levels = new Float32Array(4)
   for (
-    let first = 0, header = 0;
-    first < count;
-    first += CODE_GROUP_SIZE, header += headerBytes(bits)
+    let groupStart = 0, headerOffset = 0;
+    groupStart < count;
+    groupStart += CODE_GROUP_SIZE, headerOffset += countHeaderBytes(bits)
   ) {
-    const end = Math.min(first + CODE_GROUP_SIZE, count)
+    const end = Math.min(groupStart + CODE_GROUP_SIZE, count)
     if (bits <= 2) {
       // The code is an index into `levels`: first level, its negative, second level, its negative.
       for (let at = 0; at < 2 * bits; at += 2) {
-        levels[at] = fromBfloat16(view.getUint16(header + at, true))
+        levels[at] = fromBfloat16(view.getUint16(headerOffset + at, true))
         levels[at + 1] = -levels[at]
       }
-      for (let k = first; k < end; k++)
+      for (let k = groupStart; k < end; k++)
         values[k] =
-          levels[(codes[start + ((k * bits) >>> 3)] >>> ((k * bits) & 7)) & (2 * bits - 1)]
+          levels[(codes[codesOffset + ((k * bits) >>> 3)] >>> ((k * bits) & 7)) & (2 * bits - 1)]
       continue
     }
-    const scale = view.getFloat32(header, true)
-    for (let k = first; k < end; k++) {
-      const at = start + ((k * bits) >>> 3)
+    const scale = view.getFloat32(headerOffset, true)
+    for (let k = groupStart; k < end; k++) {
+      const at = codesOffset + ((k * bits) >>> 3)
       // The two shifts cut the code out of its byte and extend its sign.
       const code =
         bits === 16
@@ -136,11 +138,11 @@ export function computeSquaredNormOfCodes({ size, bits, codes }: CodedMessage): 
   const table = bits === 2 ? secondLevelCounts : squareSums
   let sum = 0
   for (
-    let first = 0, header = 0, at = codesStart(size, bits);
-    first < size;
-    first += CODE_GROUP_SIZE, header += headerBytes(bits)
+    let groupStart = 0, headerOffset = 0, at = getCodesOffset(size, bits);
+    groupStart < size;
+    groupStart += CODE_GROUP_SIZE, headerOffset += countHeaderBytes(bits)
   ) {
-    const count = Math.min(CODE_GROUP_SIZE, size - first)
+    const count = Math.min(CODE_GROUP_SIZE, size - groupStart)
     let tableSum = 0
     if (bits > 1) {
       for (const end = at + ((count * bits) >> 3); at < end; at++) tableSum += table[codes[at]]
@@ -149,11 +151,11 @@ export function computeSquaredNormOfCodes({ size, bits, codes }: CodedMessage): 
     // With 4 bits, `tableSum` is the sum of the squared codes, and `unit` the value of code 1. With
     // 2 bits, `tableSum` counts the values at the second level, `unit`; all others have the first
     // level.
-    const firstLevel = bits === 4 ? 0 : fromBfloat16(view.getUint16(header, true))
+    const firstLevel = bits === 4 ? 0 : fromBfloat16(view.getUint16(headerOffset, true))
     const unit =
       bits === 4
-        ? view.getFloat32(header, true) / largestCode(bits)
-        : fromBfloat16(view.getUint16(header + 2 * bits - 2, true))
+        ? view.getFloat32(headerOffset, true) / largestCode(bits)
+        : fromBfloat16(view.getUint16(headerOffset + 2 * bits - 2, true))
     sum += (count - tableSum) * firstLevel * firstLevel + tableSum * unit * unit
   }
   return sum

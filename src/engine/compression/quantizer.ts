@@ -10,10 +10,10 @@
 
 import {
   CODE_GROUP_SIZE,
-  codesStart,
+  countHeaderBytes,
   countValueBytes,
   createCodedMessage,
-  headerBytes,
+  getCodesOffset,
   largestCode,
 } from '../base/codes.ts'
 import type { Message, QuantizedBits } from '../base/message.ts'
@@ -49,12 +49,12 @@ function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
   const codes = new Uint8Array(countValueBytes(values.length, bits))
   const [headers, codeBytes] = [
     new DataView(codes.buffer),
-    codes.subarray(codesStart(values.length, bits)),
+    codes.subarray(getCodesOffset(values.length, bits)),
   ]
   for (
     let first = 0, headerOffset = 0;
     first < values.length;
-    first += CODE_GROUP_SIZE, headerOffset += headerBytes(bits)
+    first += CODE_GROUP_SIZE, headerOffset += countHeaderBytes(bits)
   ) {
     const end = Math.min(first + CODE_GROUP_SIZE, values.length)
     if (bits > 2)

@@ -27,9 +27,10 @@ const MAX_OVERSHOOT = 1.3
 const MIN_SAMPLE_SIZE = 100
 
 /**
- * Sends the entries that reach a threshold, which is estimated from a sample: the same share of the
- * sample reaches it as k is of the vector. This gives about k entries in one pass. If the threshold
- * is zero, all entries other than zero reach it, and if these are too many, the k largest are sent.
+ * Sends about the k largest entries, found in one pass: those whose magnitude reaches a threshold.
+ * The threshold is estimated from a sample, such that the fraction k / size of the sample reaches
+ * it. If the threshold is zero, all entries other than zero reach it, and if these are too many,
+ * the k largest are sent.
  */
 export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   id: 'sampled-top-k',
@@ -58,6 +59,7 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
               kthMagnitude(await v.sample(start, stride, sampleSize), thresholdRank),
               maxCount,
             )
+        // `entries` is null if more than `maxCount` reach the threshold.
         const [entries] = await Promise.all([largeEntries, candidates])
         return { kind: 'sparse', size, ...(entries ?? (await selectTopK(v, k, candidates))) }
       },

@@ -128,24 +128,26 @@ export class BatchStream implements BatchSource {
       augment,
       seed,
       worker,
-      context,
+      context: contextLength,
       round,
       oncePerPass,
     } = options
     const shardSize = shard.labels.length
     const isClient = round !== undefined
-    const isText = Boolean(context)
+    const isText = Boolean(contextLength)
     if (nominalBatchSize > epochSize && !isClient)
       throw new LabError(
         'batch',
-        `batchSize: got ${nominalBatchSize} but each worker holds ${epochSize} ${getExampleNoun({ kind: context ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
+        `batchSize: got ${nominalBatchSize} but each worker holds ${epochSize} ${getExampleNoun({ kind: contextLength ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
       )
-    const roundBatchCount = isClient ? Math.ceil : Math.floor
-    this.batchesPerEpoch = roundBatchCount(epochSize / nominalBatchSize)
-    this.charactersPerLabel = context ? countCharacters(shard.images) / shard.images.length : 1
+    const toWholeBatches = isClient ? Math.ceil : Math.floor
+    this.batchesPerEpoch = toWholeBatches(epochSize / nominalBatchSize)
+    this.charactersPerLabel = contextLength
+      ? countCharacters(shard.images) / shard.images.length
+      : 1
     this.batchesPerPass = oncePerPass
       ? countBatchesPerPass(shardSize, batchSize)
-      : roundBatchCount(epochSize / batchSize)
+      : toWholeBatches(epochSize / batchSize)
     const orderLength = oncePerPass ? shardSize : Math.ceil(epochSize / shardSize) * shardSize
     this.order = Uint32Array.from({ length: orderLength }, (_, i) => i % shardSize)
     this.imagesPerStep = batchSize
@@ -184,15 +186,21 @@ export class BatchStream implements BatchSource {
    * Continues from the saved position of a stream with the same options. If the position does not
    * fit this shard, it is ignored, and a new epoch begins.
    */
-  restore({ order, next, epoch = 0, shuffling, augmenting }: BatchPosition): void {
+  restore({
+    order,
+    next: nextBatchIndex,
+    epoch: passCount = 0,
+    shuffling,
+    augmenting,
+  }: BatchPosition): void {
     if (
       order.length !== this.order.length ||
       order.some((image) => image >= this.shard.labels.length)
     )
       return
     this.order.set(order)
-    this.nextBatchIndex = next
-    this.passCount = epoch
+    this.nextBatchIndex = nextBatchIndex
+    this.passCount = passCount
     this.shuffleRandom.restore(shuffling)
     if (augmenting) this.augmentRandom?.restore(augmenting)
   }
@@ -214,16 +222,16 @@ export class BatchStream implements BatchSource {
 
   take(): Batch {
     this.reshuffleIfExhausted()
-    const { batchSize, context } = this.options
+    const { batchSize, context: contextLength } = this.options
     const exampleBytes = this.images.bytes.length / batchSize
-    const count = Math.min(batchSize, this.order.length - this.nextBatchIndex * batchSize)
-    const bytes = this.images.bytes.subarray(0, count * exampleBytes)
-    const labels = this.labels.subarray(0, count)
+    const exampleCount = Math.min(batchSize, this.order.length - this.nextBatchIndex * batchSize)
+    const bytes = this.images.bytes.subarray(0, exampleCount * exampleBytes)
+    const labels = this.labels.subarray(0, exampleCount)
     // Every example of a run gets its own dropout seed. The counter is hashed, so that consecutive
     // examples get unrelated masks.
     const seedCounter =
       this.dropoutSeedBase + this.passCount * this.order.length + this.nextBatchIndex * batchSize
-    for (let i = 0; i < count; i++) {
+    for (let i = 0; i < exampleCount; i++) {
       const example = this.order[this.nextBatchIndex * batchSize + i]
       this.labels[i] = this.shard.labels[example]
       this.dropoutSeeds[i] = mixBits(seedCounter + i)
@@ -233,14 +241,14 @@ export class BatchStream implements BatchSource {
       )
     }
     const { augmentRandom } = this
-    if (context && augmentRandom) {
+    if (contextLength && augmentRandom) {
       this.nextBatchIndex++
-      const starts = Array.from({ length: count }, () =>
-        augmentRandom.integer(countWindowStarts(context)),
+      const windowStarts = Array.from({ length: exampleCount }, () =>
+        augmentRandom.integer(countWindowStarts(contextLength)),
       )
-      return buildNextTokenBatch(bytes, starts, context)
+      return buildNextTokenBatch(bytes, windowStarts, contextLength)
     }
-    if (augmentRandom) this.drawCrops(augmentRandom, count)
+    if (augmentRandom) this.drawCrops(augmentRandom, exampleCount)
     const { targets } = this.shard
     const batchStart = batchSize * this.nextBatchIndex
     this.nextBatchIndex++
@@ -248,26 +256,26 @@ export class BatchStream implements BatchSource {
       images: {
         ...this.images,
         bytes,
-        crops: this.images.crops.subarray(0, count * VALUES_PER_CROP),
+        crops: this.images.crops.subarray(0, exampleCount * VALUES_PER_CROP),
       },
       labels,
       ...(targets && {
         targets: Float32Array.from(
-          this.order.subarray(batchStart, batchStart + count),
+          this.order.subarray(batchStart, batchStart + exampleCount),
           (example) => targets[example],
         ),
       }),
-      seeds: this.dropoutSeeds.subarray(0, count),
+      seeds: this.dropoutSeeds.subarray(0, exampleCount),
     }
   }
 
   /** Draws the shift and the flip of each image in the batch. */
   private drawCrops(random: RandomSource, count: number): void {
-    const { batchSize, canFlip = true, cropBy = 4, cropFill } = this.options
+    const { batchSize, canFlip = true, cropBy: maxShift = 4, cropFill } = this.options
     const fillFlag = cropFill === 'reflection' ? REFLECT_FLAG : 0
     for (let i = 0; i < count; i++) {
-      const dy = random.integer(2 * cropBy + 1) - cropBy
-      const dx = random.integer(2 * cropBy + 1) - cropBy
+      const dy = random.integer(2 * maxShift + 1) - maxShift
+      const dx = random.integer(2 * maxShift + 1) - maxShift
       const image = this.order[this.nextBatchIndex * batchSize + i]
       const flip = this.flipParity
         ? (this.flipParity[image] + this.passCount) % 2

@@ -10,6 +10,10 @@ import { sum } from '../base/sums.ts'
 import type { BlockLayout } from './dataset.ts'
 import { decompress } from './decompress.ts'
 
+/**
+ * `blockBytes` is the size of a block before compression, and `stored` has the compressed size of
+ * each block.
+ */
 export const blocksSchema = z.object({
   blockBytes: z.int().min(1_024),
   stored: z.array(z.int().min(1)).min(1),
@@ -22,7 +26,7 @@ export const countCompressedBytes = ({ stored: compressedSizes }: BlockLayout): 
 /**
  * Reads bytes [start, start + count) of the uncompressed content.
  * @param fileName for messages to the user
- * @param readStored reads a byte range of the compressed file
+ * @param readCompressed reads a byte range of the compressed file
  * @throws LabError `dataset` if a block is damaged
  */
 export async function readBlocks(
@@ -30,18 +34,21 @@ export async function readBlocks(
   fileName: string,
   start: number,
   count: number,
-  readStored: (start: number, count: number) => Promise<Uint8Array>,
+  readCompressed: (start: number, count: number) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   if (count === 0) return new Uint8Array()
   const firstBlock = Math.floor(start / blockBytes)
   const neededSizes = compressedSizes.slice(firstBlock, Math.ceil((start + count) / blockBytes))
-  const compressed = await readStored(sum(compressedSizes.slice(0, firstBlock)), sum(neededSizes))
+  const compressed = await readCompressed(
+    sum(compressedSizes.slice(0, firstBlock)),
+    sum(neededSizes),
+  )
   const content = new Uint8Array(neededSizes.length * blockBytes)
   let readOffset = 0
   let contentBytes = 0
-  for (const blockSize of neededSizes) {
-    const block = compressed.slice(readOffset, readOffset + blockSize)
-    readOffset += blockSize
+  for (const compressedBytes of neededSizes) {
+    const block = compressed.slice(readOffset, readOffset + compressedBytes)
+    readOffset += compressedBytes
     const blockContent = await decompress(fileName, new Blob([block]).stream(), {
       length: blockBytes,
     })

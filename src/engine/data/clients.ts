@@ -49,10 +49,10 @@ export function openClients(
 ): Promise<ClientShards> {
   const cached = shardsByPartition.get(partition)
   if (cached?.inMemory === inMemory) return cached.shards
-  const { pieces } = partition
-  const { positions: positionsInFile, labels } = locatePieces(dataset, pieces.flat())
-  const starts = new Uint32Array(pieces.length + 1)
-  for (const [client, clientPieces] of pieces.entries())
+  const { pieces: piecesByClient } = partition
+  const { positions: positionsInFile, labels } = locatePieces(dataset, piecesByClient.flat())
+  const starts = new Uint32Array(piecesByClient.length + 1)
+  for (const [client, clientPieces] of piecesByClient.entries())
     starts[client + 1] = clientPieces.reduce((sum, { count }) => sum + count, starts[client])
   const shards = inMemory
     ? readScattered(dataset, positionsInFile, {
@@ -118,6 +118,7 @@ export interface ClientOptions {
   batchSize: number
   augment: boolean
   canFlip?: boolean
+  /** For text, the number of tokens that the model sees at once. */
   context?: number
 }
 
@@ -278,11 +279,11 @@ export async function loadClientSample(
  */
 export function assignClientsToWorker(
   participants: readonly SampledClient[],
-  { rank, size }: { rank: number; size: number },
+  { rank, size: workerCount }: { rank: number; size: number },
   { keepWorkers }: { keepWorkers: boolean },
 ): SampledClient[] {
-  if (keepWorkers) return participants.filter(({ client }) => client % size === rank)
-  const loads = new Array<number>(size).fill(0)
+  if (keepWorkers) return participants.filter(({ client }) => client % workerCount === rank)
+  const loads = new Array<number>(workerCount).fill(0)
   return [...participants]
     .sort((a, b) => b.images - a.images || a.client - b.client)
     .filter(({ images }) => {

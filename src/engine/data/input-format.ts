@@ -25,7 +25,10 @@ export interface InputSettings extends OwnImageSettings {
   classNames: string[]
   /** The layout of a table as JSON; see layout.ts. */
   table?: string
-  /** With the value `photos`, the model trains on the embeddings of the pretrained backbone. */
+  /**
+   * With the value `photos`, the model trains on the embeddings of a backbone that was pretrained
+   * on photos. With `scratch`, it trains on the data itself.
+   */
   startFrom?: string
 }
 

@@ -51,7 +51,8 @@ const layoutSchema = z
 
 export type ColumnLayout = z.output<typeof columnSchema>
 /**
- * A layout without `version` has version 1, which runs with the setting `pipelineVersion: 5` use.
+ * A layout without `version` has version 1. Runs with the setting `pipelineVersion: 5` use that
+ * version.
  */
 export type TableLayout = {
   version?: 2
@@ -139,12 +140,12 @@ export function listTableClassNames(layout: TableLayout): string[] {
 }
 
 /** With fewer rows in all, cross-validation cannot tell the models apart. */
-const MIN_VALIDATED_ROWS = 600
+const MIN_CROSS_VALIDATION_ROWS = 600
 /** With more features, the MLP is too slow to cross-validate. */
-const MAX_VALIDATED_FEATURES = 200
+const MAX_CROSS_VALIDATION_FEATURES = 200
 
 /** Returns whether the model for this table is chosen by cross-validation. */
 export const shouldCrossValidate = (layout: TableLayout): boolean =>
   layout.version !== undefined &&
-  layout.rows >= MIN_VALIDATED_ROWS &&
-  countTableFeatures(layout) <= MAX_VALIDATED_FEATURES
+  layout.rows >= MIN_CROSS_VALIDATION_ROWS &&
+  countTableFeatures(layout) <= MAX_CROSS_VALIDATION_FEATURES

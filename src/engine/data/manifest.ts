@@ -54,9 +54,12 @@ const manifestSchema = z
     classNames: z.array(z.string()),
     trainClassCounts: z.array(z.int().min(0)),
     testRecords: z.int().min(1),
+    /** The number of owners (such as writers), if the data set names the owner of each example. */
     owners: z.int().min(1).optional(),
     source: z.string(),
+    /** The size of the parts into which large files are split. */
     partBytes: z.int().min(1_024).optional(),
+    /** The layout of each file that is stored as gzipped blocks (blocks.ts), by its name. */
     blocks: z.record(z.string(), blocksSchema).optional(),
   })
   .refine(

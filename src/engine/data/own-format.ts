@@ -14,7 +14,10 @@ type ChannelStatistics = Pick<ImageFormat, 'mean' | 'std'>
 
 export const IMAGE_STATISTICS_SYNTAX = 'MEAN/STD with one or three numbers each, such as 0.5/0.5'
 
-/** Parses the setting `imageStatistics`. Returns null if it does not have the form above. */
+/**
+ * Parses the setting `imageStatistics`. Returns null if it does not follow
+ * `IMAGE_STATISTICS_SYNTAX`.
+ */
 export function parseImageStatistics(text: string): ChannelStatistics | null {
   const lists = text.split('/').map((list) => list.split(',').map(parseNumber))
   if (lists.length !== 2 || !lists.every(isChannelList)) return null

@@ -9,7 +9,7 @@ import { randomStream } from '../base/random.ts'
 import { countImageBytes, type Dataset, type DatasetManifest } from './dataset.ts'
 
 /** The width and height of an image in pixels. */
-const SIDE = 32
+const IMAGE_SIZE = 32
 const TRAIN_PER_CLASS = 1_000
 const TEST_PER_CLASS = 200
 /** The noise on each channel is uniform within ± this value, on a scale up to 255. */
@@ -68,7 +68,7 @@ const manifest: DatasetManifest = {
   title: 'Shapes-10',
   classes: distanceByLabel.length,
   classNames: Object.keys(distanceByShape),
-  imageShape: [SIDE, SIDE, 3],
+  imageShape: [IMAGE_SIZE, IMAGE_SIZE, 3],
   mean: [0.5, 0.5, 0.5],
   std: [0.25, 0.25, 0.25],
   trainClassCounts: distanceByLabel.map(() => TRAIN_PER_CLASS),
@@ -151,7 +151,7 @@ function drawImageParameters(split: string, label: number, index: number) {
   const drawBetween = (low: number, high: number) => low + (high - low) * random.uniform()
   const radius = drawBetween(7, 12)
   const [centerX, centerY] = [drawBetween(-4, 4), drawBetween(-4, 4)].map(
-    (shift) => (SIDE - 1) / 2 + shift,
+    (shift) => (IMAGE_SIZE - 1) / 2 + shift,
   )
   const tilt = drawBetween(-0.25, 0.25)
   const background = [0, 1, 2].map(() => drawBetween(...BACKGROUND_RANGE))
@@ -181,8 +181,8 @@ function renderImage(pixels: Uint8Array, split: string, label: number, index: nu
   const cos = cosine(tilt)
   const sin = sine(tilt)
   let outputIndex = 0
-  for (let row = 0; row < SIDE; row++)
-    for (let column = 0; column < SIDE; column++) {
+  for (let row = 0; row < IMAGE_SIZE; row++)
+    for (let column = 0; column < IMAGE_SIZE; column++) {
       const dx = column - centerX
       const dy = row - centerY
       const distance = distanceByLabel[label](cos * dx + sin * dy, cos * dy - sin * dx, radius)

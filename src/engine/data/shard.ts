@@ -86,6 +86,7 @@ export interface PartitionSettings {
   partition: PartitionName
   /** The user's own partition; see own-indices.ts. */
   indices?: string
+  /** The Dirichlet concentration of the classes in each shard. */
   alpha: number
   seed: number
   classesPerWorker?: number
@@ -139,21 +140,21 @@ async function partitionByIndices(
   const offsetInClassByRecord = new Uint32Array(recordNumbers.length)
   let position = 0
   for (const [label, count] of manifest.trainClassCounts.entries())
-    for (let start = 0; start < count; start++, position++) {
+    for (let offsetInClass = 0; offsetInClass < count; offsetInClass++, position++) {
       labelByRecord[recordNumbers[position]] = label
-      offsetInClassByRecord[recordNumbers[position]] = start
+      offsetInClassByRecord[recordNumbers[position]] = offsetInClass
     }
-  const counts = ownIndices.shards.map(() => manifest.trainClassCounts.map(() => 0))
+  const classCountsByWorker = ownIndices.shards.map(() => manifest.trainClassCounts.map(() => 0))
   const pieces = ownIndices.shards.map((shard, rank) => {
     const shardPieces: Piece[] = []
-    for (const index of shard.filter((index) => index < heldOutStart)) {
-      const label = labelByRecord[index]
-      const start = offsetInClassByRecord[index]
+    for (const recordNumber of shard.filter((recordNumber) => recordNumber < heldOutStart)) {
+      const label = labelByRecord[recordNumber]
+      const offsetInClass = offsetInClassByRecord[recordNumber]
       const lastPiece = shardPieces.at(-1)
-      if (lastPiece?.class === label && lastPiece.start + lastPiece.count === start)
+      if (lastPiece?.class === label && lastPiece.start + lastPiece.count === offsetInClass)
         lastPiece.count++
-      else shardPieces.push({ class: label, start, count: 1 })
-      counts[rank][label]++
+      else shardPieces.push({ class: label, start: offsetInClass, count: 1 })
+      classCountsByWorker[rank][label]++
     }
     if (shardPieces.length > 0) return shardPieces
     throw new LabError(
@@ -162,8 +163,8 @@ async function partitionByIndices(
     )
   })
   return {
-    shardSize: Math.floor(sum(counts.map(sum)) / counts.length),
-    counts,
+    shardSize: Math.floor(sum(classCountsByWorker.map(sum)) / classCountsByWorker.length),
+    counts: classCountsByWorker,
     pieces,
     isScattered: true,
   }
@@ -262,15 +263,15 @@ export function locatePieces(
   { manifest }: Dataset,
   pieces: Partition['pieces'][number],
 ): { positions: Uint32Array; labels: Uint8Array } {
-  const classStartPosition = [0]
+  const startPositionsByClass = [0]
   for (const count of manifest.trainClassCounts)
-    classStartPosition.push(classStartPosition[classStartPosition.length - 1] + count)
+    startPositionsByClass.push(startPositionsByClass[startPositionsByClass.length - 1] + count)
   const positions = new Uint32Array(pieces.reduce((sum, { count }) => sum + count, 0))
   const labels = new Uint8Array(positions.length)
   let index = 0
   for (const { class: label, start, count } of pieces)
     for (let i = 0; i < count; i++, index++) {
-      positions[index] = classStartPosition[label] + start + i
+      positions[index] = startPositionsByClass[label] + start + i
       labels[index] = label
     }
   return { positions, labels }

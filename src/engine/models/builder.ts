@@ -28,9 +28,9 @@ export type Wire = number
 /** added to the variance in every normalization */
 const EPSILON = 1e-5
 /**
- * The momentum of BatchNorm's running statistics, by what it normalizes over. The models that use
- * `parts` learn fast with large batches, and need a high momentum: their test accuracy is 3 points
- * better than with 0.1.
+ * The momentum of BatchNorm's running statistics, by what it normalizes over: the whole batch, or
+ * each thread's part of it. The models that use `parts` learn fast with large batches, and need a
+ * high momentum: their test accuracy is 3 points better than with 0.1.
  */
 const STATISTICS_MOMENTUM = { batch: 0.1, parts: 0.4 }
 const ZERO_INIT: Init = { kind: 'constant', value: 0 }
@@ -78,8 +78,9 @@ export class ModelBuilder {
   }
 
   /**
-   * Convolution. By default it has no bias, and its weights are normal with std sqrt(2 / (k k
-   * out)). Each of the `groups` of neighboring outputs sees only its own group of inputs.
+   * Convolution with `out` output channels. By default it has no bias, and its weights are normal
+   * with std sqrt(2 / (kernel area * out)). Each of the `groups` of neighboring outputs sees only
+   * its own group of inputs.
    * @throws LabError `model` if the image is smaller than the kernel
    */
   conv(
@@ -89,18 +90,18 @@ export class ModelBuilder {
   ): Wire {
     const { out, groups = 1, bias } = options
     const { window, sides: outputSides, channels } = this.resolveWindow(name, x, options)
-    const inputs = channels / groups
+    const inputsPerGroup = channels / groups
     check(
       name,
-      areIntegersAtLeast([groups, inputs, out / groups], 1),
+      areIntegersAtLeast([groups, inputsPerGroup, out / groups], 1),
       `${channels} to ${out} channels do not divide into ${groups} groups`,
     )
-    const taps = product(window.kernel)
+    const kernelArea = product(window.kernel)
     const init: Init =
       this.extras.identity && options.kernel === 3 && groups === 1
-        ? { kind: 'identity', bound: 1 / Math.sqrt(taps * channels) }
-        : (options.weight ?? { kind: 'normal', std: Math.sqrt(2 / (taps * out)) })
-    const weight = this.parameter(`${name}.weight`, [...window.kernel, inputs, out], init)
+        ? { kind: 'identity', bound: 1 / Math.sqrt(kernelArea * channels) }
+        : (options.weight ?? { kind: 'normal', std: Math.sqrt(2 / (kernelArea * out)) })
+    const weight = this.parameter(`${name}.weight`, [...window.kernel, inputsPerGroup, out], init)
     const biasParameter = bias ? this.parameter(`${name}.bias`, [out], bias) : null
     return this.node(
       name,
@@ -282,14 +283,14 @@ export class ModelBuilder {
     x: Wire,
     { from, step, shape }: Record<'from' | 'step' | 'shape', number[]>,
   ): Wire {
-    const axes = this.shapeOf(x).length
+    const axisCount = this.shapeOf(x).length
     const isValid =
-      [from, step, shape].every(({ length }) => length === axes) &&
+      [from, step, shape].every(({ length }) => length === axisCount) &&
       from.every(Number.isInteger) &&
       areIntegersAtLeast([...step, ...shape], 1)
     check(
       name,
-      isValid && axes <= 4,
+      isValid && axisCount <= 4,
       `cannot take shape ${shape} from ${from} in steps of ${step} out of shape ${this.shapeOf(x)}`,
     )
     return this.node(name, { op: 'crop', from, step }, [x], shape)
@@ -326,9 +327,9 @@ export class ModelBuilder {
     name: string,
     wide: Wire,
     narrow: Wire,
-    where: { first: number; factor: number },
+    placement: { first: number; factor: number },
   ): Wire {
-    return this.node(name, { op: 'add-columns', ...where }, [wide, narrow], this.shapeOf(wide))
+    return this.node(name, { op: 'add-columns', ...placement }, [wide, narrow], this.shapeOf(wide))
   }
 
   /**
@@ -414,13 +415,13 @@ export class ModelBuilder {
    * standard normal.
    */
   tokens(name: string, x: Wire): Wire {
-    const [count, width] = this.requireTokenShape(name, x)
+    const [tokenCount, width] = this.requireTokenShape(name, x)
     const classToken = this.parameter('token.class', [width], { kind: 'normal', std: 1 })
-    const position = this.parameter('token.position', [count + 1, width], {
+    const position = this.parameter('token.position', [tokenCount + 1, width], {
       kind: 'normal',
       std: 1,
     })
-    return this.node(name, { op: 'tokens', classToken, position }, [x], [count + 1, width])
+    return this.node(name, { op: 'tokens', classToken, position }, [x], [tokenCount + 1, width])
   }
 
   /**
@@ -436,7 +437,7 @@ export class ModelBuilder {
       mask,
     }: { heads: number; temperature: string | null; mask: AttentionMask },
   ): Wire {
-    const [count, columns] = this.requireTokenShape(name, qkv)
+    const [tokenCount, columns] = this.requireTokenShape(name, qkv)
     const width = columns / 3
     check(
       name,
@@ -451,7 +452,7 @@ export class ModelBuilder {
         temperature === null ? null : this.parameter(temperature, [heads], initialTemperature),
       mask,
     }
-    return this.node(name, layer, [qkv], [count, width])
+    return this.node(name, layer, [qkv], [tokenCount, width])
   }
 
   firstToken(name: string, x: Wire): Wire {
@@ -498,11 +499,12 @@ export class ModelBuilder {
       areIntegersAtLeast([...kernel, ...stride], 1) && areIntegersAtLeast(pad, 0),
       `no window has size ${kernel}, stride ${stride} and padding ${pad}`,
     )
-    const size = kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
+    const kernelDescription =
+      kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
     check(
       name,
       areIntegersAtLeast(outputSides, 1),
-      `${height} x ${width} pixels are fewer than ${size}; take larger images`,
+      `${height} x ${width} pixels are fewer than ${kernelDescription}; take larger images`,
     )
     return { window, sides: outputSides, channels }
   }
@@ -580,15 +582,15 @@ export class ModelBuilder {
   parameter(defaultName: string, shape: number[], init: Init = ZERO_INIT, rate = 1): Parameter {
     const nameOverride = this.nameOverrides.shift()
     const name = nameOverride ?? defaultName
-    const tied =
+    const tiedParameter =
       nameOverride && this.parameters.find((parameter) => parameter.name === nameOverride)
-    if (tied) {
+    if (tiedParameter) {
       check(
         name,
-        String(tied.shape) === String(shape),
-        `is used with the shapes ${tied.shape} and ${shape}`,
+        String(tiedParameter.shape) === String(shape),
+        `is used with the shapes ${tiedParameter.shape} and ${shape}`,
       )
-      return Object.assign(tied, { isTied: true })
+      return Object.assign(tiedParameter, { isTied: true })
     }
     const size = product(shape)
     const parameter = { name, shape, offset: this.size, size, init, ...(rate !== 1 && { rate }) }

@@ -47,7 +47,7 @@ const layerSchema = z.discriminatedUnion('op', [
 
 type OwnLayer = z.output<typeof layerSchema>
 
-const ops = layerSchema.options.map(({ shape }) => shape.op.value)
+const opNames = layerSchema.options.map(({ shape }) => shape.op.value)
 
 const createModelError = (message: string) => new LabError('model', message)
 
@@ -57,16 +57,16 @@ function readLayers(json: string): OwnLayer[] {
   try {
     list = JSON.parse(json)
   } catch {
-    // It is refused like any other value that is no list.
+    // Invalid JSON is refused below, like any other value that is not a list.
   }
   if (!Array.isArray(list) || list.length > MAX_LAYERS)
     throw createModelError(
       `allowed: a list of up to ${MAX_LAYERS} layers in JSON, such as ${DEFAULT_LAYERS}`,
     )
   return list.map((layer, i) => {
-    if (!ops.includes(layer?.op))
+    if (!opNames.includes(layer?.op))
       throw createModelError(
-        `layer ${i + 1}: op is ${quoteValue(layer?.op)}; ${describeAllowedNames(layer?.op, ops)}`,
+        `layer ${i + 1}: op is ${quoteValue(layer?.op)}; ${describeAllowedNames(layer?.op, opNames)}`,
       )
     const { data, error } = layerSchema.safeParse(layer, { reportInput: true })
     if (data) return data
@@ -82,47 +82,50 @@ function readLayers(json: string): OwnLayer[] {
  * @throws LabError `model`
  */
 export function buildOwnLayers({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
-  const g = new ModelBuilder(imageShape, extras)
-  const wires = new Map<string, Wire>([['input', g.input]])
-  const unusedOutputs = new Map<Wire, string>()
-  let lastOutput = g.input
+  const builder = new ModelBuilder(imageShape, extras)
+  const outputsByName = new Map<string, Wire>([['input', builder.input]])
+  const labelsByUnusedOutput = new Map<Wire, string>()
+  let lastOutput = builder.input
   for (const [i, layer] of readLayers(extras.layers ?? DEFAULT_LAYERS).entries()) {
     const label = `layer ${i + 1}`
     const resolveInput = (field: string, name: string | undefined) => {
-      const wire = name === undefined ? lastOutput : wires.get(name)
+      const wire = name === undefined ? lastOutput : outputsByName.get(name)
       if (wire === undefined)
         throw createModelError(
-          `${label}: ${field} is ${quoteValue(name)}; ${describeAllowedNames(name, [...wires.keys()])}`,
+          `${label}: ${field} is ${quoteValue(name)}; ${describeAllowedNames(name, [...outputsByName.keys()])}`,
         )
-      unusedOutputs.delete(wire)
+      labelsByUnusedOutput.delete(wire)
       return wire
     }
-    lastOutput = addLayer(g, label, layer, resolveInput('from', layer.from), resolveInput)
-    unusedOutputs.set(lastOutput, label)
-    if (layer.name !== undefined && wires.has(layer.name))
+    lastOutput = addLayer(builder, label, layer, resolveInput('from', layer.from), resolveInput)
+    labelsByUnusedOutput.set(lastOutput, label)
+    if (layer.name !== undefined && outputsByName.has(layer.name))
       throw createModelError(
         `${label}: name is ${quoteValue(layer.name)}; allowed: one that no earlier layer has`,
       )
-    if (layer.name !== undefined) wires.set(layer.name, lastOutput)
+    if (layer.name !== undefined) outputsByName.set(layer.name, lastOutput)
   }
-  unusedOutputs.delete(lastOutput)
-  for (const label of unusedOutputs.values())
+  labelsByUnusedOutput.delete(lastOutput)
+  for (const label of labelsByUnusedOutput.values())
     throw createModelError(`${label}: no layer takes what it computes`)
-  addHead(g, flattenIfNeeded(g, 'head', lastOutput), classes, extras)
-  const model = g.build('own-layers')
-  const values = model.nodes.reduce((total, { shape }) => total + shape.reduce((a, b) => a * b), 0)
-  if (model.size > MAX_PARAMETERS || values > MAX_ACTIVATIONS)
+  addHead(builder, flattenIfNeeded(builder, 'head', lastOutput), classes, extras)
+  const model = builder.build('own-layers')
+  const activationCount = model.nodes.reduce(
+    (total, { shape }) => total + shape.reduce((a, b) => a * b),
+    0,
+  )
+  if (model.size > MAX_PARAMETERS || activationCount > MAX_ACTIVATIONS)
     throw createModelError(
-      `these layers have ${model.size} parameters and compute ${values} values; allowed: ${MAX_PARAMETERS} and ${MAX_ACTIVATIONS}`,
+      `these layers have ${model.size} parameters and compute ${activationCount} values; allowed: ${MAX_PARAMETERS} and ${MAX_ACTIVATIONS}`,
     )
   return model
 }
 
-const flattenIfNeeded = (g: ModelBuilder, label: string, x: Wire) =>
-  g.shapeOf(x).length > 1 ? g.flatten(`${label}.flatten`, x) : x
+const flattenIfNeeded = (builder: ModelBuilder, label: string, x: Wire) =>
+  builder.shapeOf(x).length > 1 ? builder.flatten(`${label}.flatten`, x) : x
 
 function addLayer(
-  g: ModelBuilder,
+  builder: ModelBuilder,
   label: string,
   layer: OwnLayer,
   x: Wire,
@@ -130,28 +133,28 @@ function addLayer(
 ): Wire {
   switch (layer.op) {
     case 'conv':
-      return g.conv(label, x, {
+      return builder.conv(label, x, {
         ...layer,
         pad: (layer.kernel - 1) / 2,
         bias: { kind: 'constant', value: 0 },
       })
     case 'dense':
-      return addDefaultDense(g, label, flattenIfNeeded(g, label, x), layer.out)
+      return addDefaultDense(builder, label, flattenIfNeeded(builder, label, x), layer.out)
     case 'group-norm':
-      return g.groupNorm(label, x, layer.groups)
+      return builder.groupNorm(label, x, layer.groups)
     case 'batch-norm':
-      return g.batchNorm(label, x)
+      return builder.batchNorm(label, x)
     case 'max-pool':
-      return g.maxPool(label, x, layer.size)
+      return builder.maxPool(label, x, layer.size)
     case 'mean-pool':
-      return g.meanPool(label, x)
+      return builder.meanPool(label, x)
     case 'dropout':
-      return g.dropout(label, x, layer.rate)
+      return builder.dropout(label, x, layer.rate)
     case 'add':
-      return g.add(label, x, resolveInput('with', layer.with))
+      return builder.add(label, x, resolveInput('with', layer.with))
     case 'relu':
     case 'gelu':
-      return g[layer.op](label, x)
+      return builder[layer.op](label, x)
     default:
       return layer satisfies never
   }

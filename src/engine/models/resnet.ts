@@ -13,37 +13,41 @@ export function resnet(
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
-  const g = new ModelBuilder(imageShape, extras)
+  const builder = new ModelBuilder(imageShape, extras)
   const norm = {
-    group: (layerName: string, x: Wire) => g.groupNorm(layerName, x, 2),
-    batch: (layerName: string, x: Wire) => g.batchNorm(layerName, x),
-    evo: (layerName: string, x: Wire) => g.groupNorm(layerName, x, 8, 'evo-norm'),
+    group: (layerName: string, x: Wire) => builder.groupNorm(layerName, x, 2),
+    batch: (layerName: string, x: Wire) => builder.batchNorm(layerName, x),
+    evo: (layerName: string, x: Wire) => builder.groupNorm(layerName, x, 8, 'evo-norm'),
   }[normalization]
   // EvoNorm is its own activation.
-  const relu = (layerName: string, x: Wire) => (normalization === 'evo' ? x : g.relu(layerName, x))
-  let x = g.conv('stem.conv', g.input, { out: 16, kernel: 3, pad: 1 })
+  const relu = (layerName: string, x: Wire) =>
+    normalization === 'evo' ? x : builder.relu(layerName, x)
+  let x = builder.conv('stem.conv', builder.input, { out: 16, kernel: 3, pad: 1 })
   x = relu('stem', norm('stem.norm', x))
-  for (const [i, channels] of [16, 32, 64].entries())
-    for (let b = 0; b < blocksPerStage; b++) {
-      const block = `stage${i + 1}.block${b}`
-      const downsamples = i > 0 && b === 0
+  for (const [stageIndex, channels] of [16, 32, 64].entries())
+    for (let blockIndex = 0; blockIndex < blocksPerStage; blockIndex++) {
+      const block = `stage${stageIndex + 1}.block${blockIndex}`
+      const downsamples = stageIndex > 0 && blockIndex === 0
       const stride = downsamples ? 2 : 1
-      let h = g.conv(`${block}.conv1`, x, { out: channels, kernel: 3, stride, pad: 1 })
+      let h = builder.conv(`${block}.conv1`, x, { out: channels, kernel: 3, stride, pad: 1 })
       h = relu(`${block}.relu1`, norm(`${block}.norm1`, h))
-      h = norm(`${block}.norm2`, g.conv(`${block}.conv2`, h, { out: channels, kernel: 3, pad: 1 }))
+      h = norm(
+        `${block}.norm2`,
+        builder.conv(`${block}.conv2`, h, { out: channels, kernel: 3, pad: 1 }),
+      )
       const shortcut = downsamples
         ? norm(
             `${block}.shortcut.norm`,
-            g.conv(`${block}.shortcut.conv`, x, { out: channels, kernel: 1, stride, pad: 0 }),
+            builder.conv(`${block}.shortcut.conv`, x, { out: channels, kernel: 1, stride, pad: 0 }),
           )
         : x
-      x = relu(block, g.add(`${block}.add`, h, shortcut))
+      x = relu(block, builder.add(`${block}.add`, h, shortcut))
     }
-  x = g.meanPool('pool', x)
+  x = builder.meanPool('pool', x)
   /** The bound is PyTorch's default, 1 / sqrt(64 inputs). */
-  g.dense('head', x, classes, {
+  builder.dense('head', x, classes, {
     weight: { kind: 'uniform', bound: 1 / 8 },
     bias: { kind: 'uniform', bound: 1 / 8 },
   })
-  return g.build(name)
+  return builder.build(name)
 }

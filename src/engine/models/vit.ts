@@ -5,9 +5,9 @@ const WIDTH = 192
 const HEADS = 12
 const MLP_WIDTH = 384
 const BLOCKS = 4
-const PATCH = 4
-/** half a patch in pixels */
-const SHIFT = 2
+const PATCH_SIZE = 4
+/** The shift of shifted patch tokenization in pixels: half a patch. */
+const PATCH_SHIFT = 2
 
 /**
  * The small vision transformer of Lee et al., "Vision Transformer for Small-Size Datasets" (2021),
@@ -21,35 +21,38 @@ export function vit(
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
-  const g = new ModelBuilder(imageShape, extras)
-  const zero: Init = { kind: 'constant', value: 0 }
+  const builder = new ModelBuilder(imageShape, extras)
+  const zeroInit: Init = { kind: 'constant', value: 0 }
   /** Weights are normal with std sqrt(2 / (in + out)) (Glorot), as in the authors' code. */
-  const dense = (layerName: string, x: Wire, out: number, bias: Init | null = zero) => {
-    const width = g.shapeOf(x).at(-1) as number
-    return g.dense(layerName, x, out, {
-      weight: { kind: 'normal', std: Math.sqrt(2 / (width + out)) },
+  const dense = (layerName: string, x: Wire, out: number, bias: Init | null = zeroInit) => {
+    const inputWidth = builder.shapeOf(x).at(-1) as number
+    return builder.dense(layerName, x, out, {
+      weight: { kind: 'normal', std: Math.sqrt(2 / (inputWidth + out)) },
       bias,
     })
   }
 
-  let x = g.patches('patches', g.input, { size: PATCH, shift: forSmallData ? SHIFT : 0 })
-  if (forSmallData) x = g.layerNorm('patch.norm', x)
-  x = g.tokens('embedding', dense('patch.dense', x, WIDTH))
+  let x = builder.patches('patches', builder.input, {
+    size: PATCH_SIZE,
+    shift: forSmallData ? PATCH_SHIFT : 0,
+  })
+  if (forSmallData) x = builder.layerNorm('patch.norm', x)
+  x = builder.tokens('embedding', dense('patch.dense', x, WIDTH))
   for (let i = 0; i < BLOCKS; i++) {
     const block = `block${i}`
-    let h = dense(`${block}.attention.qkv`, g.layerNorm(`${block}.norm1`, x), 3 * WIDTH, null)
+    let h = dense(`${block}.attention.qkv`, builder.layerNorm(`${block}.norm1`, x), 3 * WIDTH, null)
     const temperature = forSmallData ? `${block}.attention.temperature` : null
-    h = g.attention(`${block}.attention.heads`, h, {
+    h = builder.attention(`${block}.attention.heads`, h, {
       heads: HEADS,
       temperature,
       mask: forSmallData ? 'self' : 'none',
     })
-    x = g.add(`${block}.attention`, x, dense(`${block}.attention.out`, h, WIDTH))
-    h = dense(`${block}.mlp.dense1`, g.layerNorm(`${block}.norm2`, x), MLP_WIDTH)
-    h = dense(`${block}.mlp.dense2`, g.gelu(`${block}.mlp.gelu`, h), WIDTH)
-    x = g.add(block, x, h)
+    x = builder.add(`${block}.attention`, x, dense(`${block}.attention.out`, h, WIDTH))
+    h = dense(`${block}.mlp.dense1`, builder.layerNorm(`${block}.norm2`, x), MLP_WIDTH)
+    h = dense(`${block}.mlp.dense2`, builder.gelu(`${block}.mlp.gelu`, h), WIDTH)
+    x = builder.add(block, x, h)
   }
-  x = g.layerNorm('norm', g.firstToken('class', x))
+  x = builder.layerNorm('norm', builder.firstToken('class', x))
   dense('head', x, classes)
-  return g.build(name)
+  return builder.build(name)
 }

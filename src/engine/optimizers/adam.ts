@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import { line } from '../rules/notation.ts'
-import { coefficient, positiveFraction } from './hyperparameters.ts'
+import { coefficientField, positiveFractionField } from './hyperparameters.ts'
 import { momentumField } from './sgd.ts'
 import type { Optimizer, OptimizerDefinition } from './types.ts'
 
 export const adamFields = {
   beta1: momentumField(0.9),
-  beta2: coefficient(
+  beta2: coefficientField(
     0.999,
     'How much of the old mean square of the gradients is kept at each step',
   ),
-  epsilon: positiveFraction(
+  epsilon: positiveFractionField(
     1e-8,
     'Added to the root mean square, by which steps are divided: larger values adapt less',
   ),

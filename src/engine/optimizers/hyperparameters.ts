@@ -1,18 +1,18 @@
 /*
- * Hyperparameters that several algorithms share, each with its range, default and meaning. An
- * export's name is the name of its setting.
+ * Hyperparameters that several algorithms share, each with its range, default and meaning. Exports
+ * whose names end in `Field` create such a schema. Every other export has the name of its setting.
  */
 
 import { z } from 'zod'
 
 const fieldWithin = (range: z.ZodNumber) => (defaultValue: number, help: string) =>
   range.default(defaultValue).describe(help)
-export const fraction = fieldWithin(z.number().min(0).max(1))
-export const positiveFraction = fieldWithin(z.number().positive().max(1))
+export const fractionField = fieldWithin(z.number().min(0).max(1))
+export const positiveFractionField = fieldWithin(z.number().positive().max(1))
 /** The coefficient of a momentum or a moving average. */
-export const coefficient = fieldWithin(z.number().min(0).lt(1))
+export const coefficientField = fieldWithin(z.number().min(0).lt(1))
 
-export const beta = coefficient(
+export const beta = coefficientField(
   0.9,
   'Momentum coefficient: how much of the old momentum is kept at each step',
 )
@@ -24,7 +24,10 @@ export const s = z
   .default(0)
   .describe('Kind of momentum: 0 is heavy ball, 1 is Nesterov, 1/(1-beta) cancels the momentum')
 
-/** The default is above 1, because with one local step these algorithms would turn into others. */
+/**
+ * The default is above 1, because with one local step the algorithms with this setting would turn
+ * into other algorithms.
+ */
 export const localSteps = z
   .int()
   .min(1)
@@ -33,7 +36,7 @@ export const localSteps = z
   .describe('Gradient steps that each worker takes alone between two rounds of communication')
 
 /** The consensus step size of compressed gossip, as in CHOCO-SGD. */
-export const gamma = positiveFraction(
+export const gamma = positiveFractionField(
   0.1,
   'Consensus step: 1 applies the whole mixed difference; smaller values are safer with strong compression',
 )

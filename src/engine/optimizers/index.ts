@@ -31,13 +31,14 @@ export const getGradientDecay = ({ id }: OptimizerConfig, weightDecay: number): 
   optimizers[id].decaysModel ? 0 : weightDecay
 
 /**
- * Lists the weight matrices and the constant tensors of a model for an optimizer. By default these
- * are the shared tensors; otherwise those of `groups`, with offsets in a vector that begins at
+ * Lists the weight matrices of a model, and its constant tensors (those whose learning rate factor
+ * `rate` is 0), for an optimizer. By default it lists the tensors that all workers share, whose
+ * group is undefined. Otherwise it lists those of `groups`, with offsets in a vector that begins at
  * `start`.
  */
 export function listOptimizerTensors(
   model: Model,
-  run: { skipsConstants: boolean; orthogonalizesInFloat32: boolean },
+  runBehavior: { skipsConstants: boolean; orthogonalizesInFloat32: boolean },
   groups: (Group | undefined)[] = [undefined],
   start = 0,
 ) {
@@ -46,12 +47,12 @@ export function listOptimizerTensors(
     offset: part.offset - start,
   })
   const constants = model.parameters.filter(
-    ({ rate, group }) => rate === 0 && groups.includes(group) && run.skipsConstants,
+    ({ rate, group }) => rate === 0 && groups.includes(group) && runBehavior.skipsConstants,
   )
   return {
     matrices: groups.flatMap((group) => listInnerMatrices(model, group)).map(rebase),
     constants: constants.map(rebase),
-    inFloat32: run.orthogonalizesInFloat32,
+    inFloat32: runBehavior.orthogonalizesInFloat32,
   }
 }
 

@@ -41,6 +41,7 @@ export const muonSgdSchema = z.strictObject({
  */
 interface MuonForm {
   otherWeightsOptimizer: Optimizer
+  /** The number of Newton-Schulz iterations of an orthogonalization. */
   iterations: number
   /**
    * The weight decay that the gradients contain. It is subtracted first, since orthogonalization
@@ -57,13 +58,13 @@ function createMuon(
   { memory, matrices, inFloat32 }: OptimizerParts,
   { otherWeightsOptimizer, iterations, decayInGradient, getStepScale, moveMatrices }: MuonForm,
 ): Optimizer {
-  const b = memory.vector('momentum of matrices')
+  const matrixMomentum = memory.vector('momentum of matrices')
   const direction = memory.scratch()
   return {
     async step(x, g, eta) {
       direction.set(g)
       if (decayInGradient) direction.add(-decayInGradient, x)
-      direction.add(beta, b.scale(beta).add(1, direction))
+      direction.add(beta, matrixMomentum.scale(beta).add(1, direction))
       if (direction.gpu)
         direction.gpu.orthogonalize(matrices, (matrix) => getStepScale(matrix, eta), iterations)
       else if (inFloat32 && memory.space.orthogonalize)
@@ -90,15 +91,15 @@ function createMuon(
       await moveMatrices(x, direction, eta)
     },
     restart() {
-      b.zero()
+      matrixMomentum.zero()
       otherWeightsOptimizer.restart()
     },
   }
 }
 
 /**
- * Steps are about as long as AdamW's, so that both go with the same learning rate and weight decay
- * (Liu et al., arXiv 2502.16982).
+ * Muon with AdamW for the other weights. Its steps are about as long as AdamW's, so that both work
+ * with the same learning rate and weight decay (Liu et al., arXiv 2502.16982).
  */
 export const muon: OptimizerDefinition<typeof muonSchema> = {
   family: 'muon',

@@ -2,13 +2,13 @@ import { z } from 'zod'
 import type { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import { gradientStep, line } from '../rules/notation.ts'
-import { coefficient } from './hyperparameters.ts'
+import { coefficientField } from './hyperparameters.ts'
 import type { Optimizer, OptimizerDefinition } from './types.ts'
 
 export const momentumField = (
   defaultValue: number,
   help = 'How much of the old mean gradient is kept at each step',
-) => coefficient(defaultValue, help)
+) => coefficientField(defaultValue, help)
 
 export const sgdSchema = z.strictObject({ id: z.literal('sgd') })
 export const momentumSchema = z.strictObject({

@@ -33,11 +33,15 @@ export function createCropBox(
   const [xStrides, yStrides] = [xShape, yShape].map(computeStrides)
   const box: Box = { from: 0, to: 0, axes: [] }
   for (const [k, size] of xShape.entries()) {
-    const first = Math.max(0, Math.ceil(-from[k] / step[k]))
+    const firstIndex = Math.max(0, Math.ceil(-from[k] / step[k]))
     const end = Math.min(yShape[k], Math.ceil((size - from[k]) / step[k]))
-    box.from += (from[k] + first * step[k]) * xStrides[k]
-    box.to += first * yStrides[k]
-    box.axes.push({ count: Math.max(0, end - first), from: step[k] * xStrides[k], to: yStrides[k] })
+    box.from += (from[k] + firstIndex * step[k]) * xStrides[k]
+    box.to += firstIndex * yStrides[k]
+    box.axes.push({
+      count: Math.max(0, end - firstIndex),
+      from: step[k] * xStrides[k],
+      to: yStrides[k],
+    })
   }
   return box
 }
@@ -61,7 +65,10 @@ export const reverseBox = ({ from, to, axes }: Box): Box => ({
 export const countBoxValues = ({ axes }: Box): number =>
   axes.reduce((volume, { count }) => volume * count, 1)
 
-/** Returns as few axes as describe a box, at least one, in the order in which they are written. */
+/**
+ * Merges the axes that are contiguous in both source and target. Returns at least one axis, from
+ * the outermost to the innermost in the target.
+ */
 export function mergeBoxAxes(box: Box): BoxAxis[] {
   const volume = countBoxValues(box)
   if (volume <= 1) return [{ count: volume, from: 1, to: 1 }]

@@ -1,6 +1,6 @@
 /*
  * Compiles a model into a *plan*: the list of operations of one step, over preallocated memory.
- * Backends only have to run each operation.
+ * Backends only have to run each operation. A region is a tensor in that memory.
  */
 
 import type { Mode, Model } from '../models/types.ts'
@@ -28,7 +28,7 @@ export interface NetworkPlan {
   /** output of the last node, [batch, classes] or [batch, positions, classes] */
   logits: Region
   /**
-   * [batch, positions, RESULTS]: cross-entropy in nats, the predicted class and its probability;
+   * [batch, positions, RESULTS_PER_PREDICTION]: cross-entropy in nats, the predicted class and its probability;
    * null if only the logits are wanted
    */
   results: Region | null
@@ -50,8 +50,8 @@ export function compilePlan(
   const graph = hoistFirstToken(model)
   const regionByNode: Region[] = []
   const writtenLayers: WrittenLayer[] = []
-  const steps = mode === 'folded' ? foldBatchNorms(fuseLayers(graph)) : fuseLayers(graph)
-  for (const { node, inputs, residual, relu, fold, output } of steps) {
+  const fusedLayers = mode === 'folded' ? foldBatchNorms(fuseLayers(graph)) : fuseLayers(graph)
+  for (const { node, inputs, residual, relu, fold, output } of fusedLayers) {
     const layer = writeLayer(writer, {
       layer: node.layer,
       name: graph.nodes[output].name,
@@ -89,6 +89,7 @@ export function compilePlan(
         results,
         dLogits,
       })
+    // The backward pass starts from the gradient of the logits, and visits the layers in reverse.
     if (dLogits) writer.contribute(logits, () => dLogits)
     for (const { output, backward } of writtenLayers.reverse()) {
       const gradient = writer.getGradient(output)

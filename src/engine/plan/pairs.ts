@@ -1,11 +1,11 @@
 import { listRegions, type Operation, type Region } from './operations.ts'
 
 /**
- * Returns the operations, some of them in pairs: a convolution or matrix product with the
- * normalization or GELU that follows it, or the same of their gradients. A device can compute a
- * pair at once, without reading the value in between again, or even writing it. The first operation
- * of a pair moves to just before the second. This changes no results, because each region is
- * complete before it is read.
+ * Groups the operations into pairs that can be fused, and single ones. A pair is a convolution or
+ * matrix product with the normalization or GELU that follows it, or the gradients of these two. A
+ * device can compute a pair at once, without reading the region (tensor) between them again, or
+ * even writing it. The first operation of a pair moves to just before the second. This changes no
+ * results, because each region is complete before it is read.
  */
 export function pairFusableOperations(operations: Operation[]): Operation[][] {
   const operationsByRegion = new Map<Region, Operation[]>()
@@ -16,9 +16,9 @@ export function pairFusableOperations(operations: Operation[]): Operation[][] {
   const firstBySecond = new Map<Operation, Operation>()
   for (const second of operations) {
     const passedRegion = findFusableInput(second)
-    const [first, next, ...laterUsers] =
+    const [first, nextUser, ...laterUsers] =
       (passedRegion && operationsByRegion.get(passedRegion)) ?? []
-    if (next !== second || (first.op === 'conv' && first.relu)) continue
+    if (nextUser !== second || (first.op === 'conv' && first.relu)) continue
     // The output of a forward convolution may have further users, since a pair still writes it for
     // the backward pass. A gradient is not written, so it must have no other user.
     const isPair =

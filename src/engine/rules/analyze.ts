@@ -12,7 +12,7 @@
 import {
   type Assignment,
   type Expression,
-  isFinite32,
+  isFiniteFloat32,
   parseRule,
   RuleError,
   type RuleProblem,
@@ -374,7 +374,7 @@ class Analysis {
             )
           else vector = value
         }
-        if (typeof factor === 'number' && !isFinite32(factor))
+        if (typeof factor === 'number' && !isFiniteFloat32(factor))
           throw new RuleError(line, 'a product is too large; allowed: numbers up to 3e38')
         return vector ? scaleValue(vector, factor) : { factor }
       }

@@ -46,6 +46,7 @@ export type Expression =
   /** `isAmbiguous` marks a number such as 1.000, which can also mean a thousand. */
   | { kind: 'number'; value: number; isAmbiguous?: true }
   | { kind: 'name'; name: string; moment?: MomentName }
+  /** With `overSenders`, an average takes each entry over only the workers that sent it. */
   | { kind: 'call'; name: FunctionName; operand: Expression; overSenders?: true }
   /** each part with its sign */
   | { kind: 'sum'; parts: { sign: 1 | -1; operand: Expression }[] }
@@ -60,7 +61,7 @@ export interface Assignment {
 }
 
 export interface ParsedRule {
-  /** at each gradient step */
+  /** The lines that run at each gradient step. */
   steps: Assignment[]
   /** The lines that run after every K steps; null if there are none. */
   round: { line: number; interval: Expression; lines: Assignment[] } | null
@@ -69,9 +70,9 @@ export interface ParsedRule {
 export const MAX_LINES = 40
 export const MAX_RULE_CHARACTERS = 4_000
 
-const ROUND_HEADER = /^\s*every\s+(.+?)\s+steps?\s*:(.*)$/i
+const ROUND_HEADER_PATTERN = /^\s*every\s+(.+?)\s+steps?\s*:(.*)$/i
 /** Matches the control flow that papers write around the lines of a step. */
-const CONTROL_FLOW =
+const CONTROL_FLOW_PATTERN =
   /^\s*(?:for|while|repeat|until|if|else|end|return|do|input|output|require|ensure)\b(?!'*\s*[-+*/]?=)/i
 
 /** Parses a rule. It goes on after a mistake, so that all are reported at once. */
@@ -100,7 +101,7 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
     if (!hasText(content)) return
     const indentation = content.search(/\S/)
     try {
-      const [, interval, rest = ''] = ROUND_HEADER.exec(content) ?? []
+      const [, interval, rest = ''] = ROUND_HEADER_PATTERN.exec(content) ?? []
       if (interval !== undefined) {
         if (rule.round)
           throw new RuleError(
@@ -118,7 +119,7 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
           line,
           'write “every K steps:”, with a colon, and K = 4 in a line of its own',
         )
-      else if (CONTROL_FLOW.test(content))
+      else if (CONTROL_FLOW_PATTERN.test(content))
         throw new RuleError(
           line,
           'leave out “for” and “end”, “if” and the like: every step does these lines. What happens once in K steps stands after “every K steps:”',
@@ -167,9 +168,9 @@ const expandCompoundAssignment = (assignment: string) =>
 const quoteExcerpt = (text: string) => `“${text.trim().slice(0, 60)}”`
 
 /** A number as people type it, for `readNumber`: 0,9 and 1 002 and 1e-3. */
-const NUMBER = String.raw`(?:\d{1,3}(?:[ '_]\d{3})+(?!\d)(?:[.,]\d+)?|(?:\d+(?:[.,]\d+)*\.?|\.\d+)(?:[eE][+-]?\d+)?)(?: ?%)?`
-const TOKEN = new RegExp(String.raw`\s*(?:(${NUMBER})|([A-Za-z]\w*'*)|(\S))`, 'guy')
-const MAX_DEPTH = 50
+const NUMBER_PATTERN = String.raw`(?:\d{1,3}(?:[ '_]\d{3})+(?!\d)(?:[.,]\d+)?|(?:\d+(?:[.,]\d+)*\.?|\.\d+)(?:[eE][+-]?\d+)?)(?: ?%)?`
+const TOKEN_PATTERN = new RegExp(String.raw`\s*(?:(${NUMBER_PATTERN})|([A-Za-z]\w*'*)|(\S))`, 'guy')
+const MAX_BRACKET_DEPTH = 50
 
 /** Advice for signs that the notation does not have. */
 const adviceBySign = new Map([
@@ -185,7 +186,7 @@ const adviceBySign = new Map([
 ])
 
 /** Whether a number is finite as a float32, the type of a model's values. */
-export const isFinite32 = (value: number): boolean => Number.isFinite(Math.fround(value))
+export const isFiniteFloat32 = (value: number): boolean => Number.isFinite(Math.fround(value))
 
 /** A recursive-descent parser of one expression. */
 class ExpressionParser {
@@ -197,7 +198,7 @@ class ExpressionParser {
     private readonly text: string,
     private readonly line: number,
   ) {
-    for (const [, number, name, sign] of text.matchAll(TOKEN)) {
+    for (const [, number, name, sign] of text.matchAll(TOKEN_PATTERN)) {
       if (number !== undefined) this.tokens.push({ kind: 'number', text: number })
       else if (name !== undefined) this.tokens.push({ kind: 'name', text: name })
       else this.tokens.push({ kind: 'sign', text: sign })
@@ -222,7 +223,7 @@ class ExpressionParser {
   }
 
   private parseSum(): Expression {
-    if (++this.depth > MAX_DEPTH) this.fail('too many brackets')
+    if (++this.depth > MAX_BRACKET_DEPTH) this.fail('too many brackets')
     const parts: { sign: 1 | -1; operand: Expression }[] = []
     let sign: 1 | -1 = this.accept('-') ? -1 : 1
     do {
@@ -244,9 +245,9 @@ class ExpressionParser {
       if (!hasStar && !isDivisor && !startsFactor) break
       if (!hasStar && !isDivisor) this.refuseStrayNumber()
       // a / b c is ambiguous and refused, except after a fraction of numbers, as in 1/3 x.
-      const isFraction =
+      const followsNumericFraction =
         parts.length === 2 && parts.every(({ operand }) => operand.kind === 'number')
-      if (!hasStar && !isDivisor && parts.at(-1)?.isDivisor && !isFraction)
+      if (!hasStar && !isDivisor && parts.at(-1)?.isDivisor && !followsNumericFraction)
         this.fail('after “/”, put brackets around all that you divide by, as in a / (K eta)')
       parts.push({ isDivisor, operand: this.parseFactor() })
     }
@@ -259,6 +260,7 @@ class ExpressionParser {
    */
   private refuseStrayNumber(): void {
     const [previous, next, ...others] = this.tokens.slice(this.position - 1, this.position + 4)
+    // A second number with a decimal point or an exponent is taken as a factor.
     if (previous.kind === 'number' && next.kind === 'number' && !/^\d+\.\d|e/i.test(next.text))
       this.fail(
         `“${previous.text} ${next.text}” can be one number or two: write it without a space, or a * between them`,
@@ -299,7 +301,7 @@ class ExpressionParser {
   private parseNumber(typed: string): Expression {
     const { value, note } = readNumber(typed)
     if (value === null) this.fail(`got “${typed}”; ${note ?? 'expected a number such as 0.9'}`)
-    if (!isFinite32(value))
+    if (!isFiniteFloat32(value))
       this.fail(`got “${typed}”, which is too large; allowed: numbers up to 3e38`)
     return { kind: 'number', value, ...(note && { isAmbiguous: true }) }
   }

@@ -18,23 +18,23 @@ export interface Equation {
  * workers.
  */
 export interface Equations {
-  /** where the gradient is taken */
+  /** The point at which the gradient is taken, in TeX. */
   point: string
   /**
    * The number of lines of the step that run before the gradient is taken, if they change its
    * point.
    */
   linesBefore?: number
-  /** at each gradient step */
+  /** The lines that run at each gradient step. */
   step: readonly Equation[]
-  /** after every K-th step */
+  /** The lines that run after every K-th step, where K is the number of local steps in a round. */
   round?: readonly Equation[]
 }
 
 export interface TypesetStyle {
   /** Returns the TeX for a named number. */
   typesetNumber: (name: string) => string
-  /** whether averages weigh workers by their images */
+  /** Whether averages weigh workers by their numbers of examples. */
   isWeighted?: boolean
 }
 
@@ -45,13 +45,13 @@ export interface TypesetStyle {
 export function typesetName(name: string): string {
   const [, base = name, accent, index] =
     /^([A-Za-z]+)(?:_(hat|tilde|bar))?(?:_(\d+))?$/.exec(name) ?? []
-  const plain = greekLetterNames.includes(base)
+  const baseTex = greekLetterNames.includes(base)
     ? `\\${base}`
     : base.length === 1
       ? base
       : String.raw`\text{${base.replace(/_/g, ' ')}}`
-  const typesetText = accent ? `\\${accent}{${plain}}` : plain
-  return index ? `{${typesetText}_{${index}}}` : typesetText
+  const typesetPart = accent ? `\\${accent}{${baseTex}}` : baseTex
+  return index ? `{${typesetPart}_{${index}}}` : typesetPart
 }
 
 /** A typeset line, with the name that it assigns. */
@@ -67,19 +67,23 @@ export function typeset(
   const typesetter = new Typesetter(rule, style)
   const isVector = ({ name }: Assignment) => typesetter.vectors.has(name)
   const steps = rule.steps.filter(isVector)
-  const gradient = steps.find(
+  const gradientAssignment = steps.find(
     ({ name, value }) => name === 'g' && value.kind === 'call' && value.name === 'grad',
   )
   const point: Expression =
-    gradient?.value.kind === 'call' ? gradient.value.operand : { kind: 'name', name: 'x' }
-  const linesBeforeGradient = gradient ? steps.slice(0, steps.indexOf(gradient)) : []
+    gradientAssignment?.value.kind === 'call'
+      ? gradientAssignment.value.operand
+      : { kind: 'name', name: 'x' }
+  const linesBeforeGradient = gradientAssignment
+    ? steps.slice(0, steps.indexOf(gradientAssignment))
+    : []
   return {
     point: typesetter.typesetExpression(point, 'i'),
     ...(mentions(point, new Set(linesBeforeGradient.map(({ name }) => name)), () => null) && {
       linesBefore: linesBeforeGradient.length,
     }),
     step: steps
-      .filter((assignment) => assignment !== gradient)
+      .filter((assignment) => assignment !== gradientAssignment)
       .map((assignment) => typesetter.line(assignment)),
     round:
       rule.round?.lines.filter(isVector).map((assignment) => typesetter.line(assignment)) ?? [],
@@ -88,7 +92,7 @@ export function typeset(
 
 class Typesetter {
   readonly vectors: ReadonlySet<string>
-  /** vectors that follow only from what all workers have in common */
+  /** The names of the vectors that are equal on all workers, and so get no index. */
   private readonly commonVectors: ReadonlySet<string>
 
   constructor(
@@ -98,8 +102,9 @@ class Typesetter {
     const lines = [...steps, ...(round?.lines ?? [])]
     const vectors = new Set(['x', 'g'])
     const perWorkerNames = new Set(['g'])
-    for (let before = -1; before !== vectors.size + perWorkerNames.size; ) {
-      before = vectors.size + perWorkerNames.size
+    // A name inherits from the names that its value mentions. Repeat until neither set grows.
+    for (let previousNameCount = -1; previousNameCount !== vectors.size + perWorkerNames.size; ) {
+      previousNameCount = vectors.size + perWorkerNames.size
       for (const { name, value } of lines) {
         if (mentions(value, vectors, () => true)) vectors.add(name)
         // An average is the same on all workers, while gossip and gradients differ. Compression
@@ -161,15 +166,19 @@ class Typesetter {
             operand.kind === 'sum' ||
             (operand.kind === 'product' && isDivisor) ||
             (hasExchange(operand) && operand.kind === 'call' && i < expression.parts.length - 1)
-          const typesetText = needsBrackets
+          const typesetPart = needsBrackets
             ? `(${this.typesetExpression(operand, index)})`
             : this.typesetExpression(operand, index)
-          if (i === 0) return typesetText
-          return isDivisor ? `${tex} / ${typesetText}` : String.raw`${tex}\, ${typesetText}`
+          if (i === 0) return typesetPart
+          return isDivisor ? `${tex} / ${typesetPart}` : String.raw`${tex}\, ${typesetPart}`
         }, '')
     }
   }
 
+  /**
+   * Typesets a name. `moment` selects another value than the current one, such as `previousNameCount` or
+   * `mean`.
+   */
   private name(name: string, moment: string | undefined, index: string): string {
     if (name === 'eta' && moment === 'before') return String.raw`\learningRate_{\text{before}}`
     if (name === 'eta' && moment === 'mean') return String.raw`\bar{\learningRate}`
@@ -192,17 +201,17 @@ const hasExchange = (expression: Expression): boolean => {
 }
 
 /**
- * Whether an expression contains one of these names. `judgeCall` can answer for a whole call, or
+ * Whether an expression contains one of these names. `decideForCall` can answer for a whole call, or
  * return null to look inside it.
  */
 function mentions(
   expression: Expression,
   names: ReadonlySet<string>,
-  judgeCall: (call: string) => boolean | null,
+  decideForCall: (call: string) => boolean | null,
 ): boolean {
   if (expression.kind === 'name') return names.has(expression.name)
   if (expression.kind === 'number') return false
   if (expression.kind === 'call')
-    return judgeCall(expression.name) ?? mentions(expression.operand, names, judgeCall)
-  return expression.parts.some(({ operand }) => mentions(operand, names, judgeCall))
+    return decideForCall(expression.name) ?? mentions(expression.operand, names, decideForCall)
+  return expression.parts.some(({ operand }) => mentions(operand, names, decideForCall))
 }

@@ -6,15 +6,20 @@
  *     m=βm+gm = \beta m + gm=βm+g        becomes        m = \beta m + g
  */
 
-/** How Wikipedia begins the source of a formula. */
-const WIKIPEDIA_SOURCE = /\{\\(?:display|text)style\s+(.*=.*)\}\s*$/
+/**
+ * Matches the LaTeX source of a formula on Wikipedia, `{\displaystyle ...}`, and captures the
+ * formula.
+ */
+const WIKIPEDIA_SOURCE_PATTERN = /\{\\(?:display|text)style\s+(.*=.*)\}\s*$/
 /** Whether a line has only a single symbol, name or number, and so is a fragment of a formula. */
 const isFragment = (line: string) => /^\s*(?:[^\s=]*|:?=)\s*$/.test(line)
 const normalizeSymbols = (text: string) => text.normalize('NFKC').replace(/[\s\p{Cf}]/gu, '')
 
 /** Keeps one copy of each formula, and blanks the lines of its other copies. */
 export function removeRepeatedFormulas(lines: readonly string[]): string[] {
-  const formulas = lines.map((line) => WIKIPEDIA_SOURCE.exec(line)?.[1] ?? extractLatexSource(line))
+  const formulas = lines.map(
+    (line) => WIKIPEDIA_SOURCE_PATTERN.exec(line)?.[1] ?? extractLatexSource(line),
+  )
   let fragmentsStart = 0
   lines.forEach((line, i) => {
     if (isFragment(line)) return

@@ -27,7 +27,7 @@ export interface RunSpeed {
   isOnGpu: boolean
 }
 
-const MEASURE_MS = 200
+const MIN_MEASUREMENT_MS = 200
 
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
 export function getSpeedKey(config: RunConfig): string {
@@ -74,14 +74,18 @@ export async function measureSpeedOn(backend: Backend, config: RunConfig): Promi
   }
 }
 
-/** Only Muon's steps take time worth counting: they orthogonalize every matrix. */
+/**
+ * Returns the time of an optimizer step. Only Muon's steps take time worth counting: they
+ * orthogonalize every matrix.
+ */
 async function measureUpdateSeconds(
   config: RunConfig,
   backend: Backend,
   model: Model,
 ): Promise<number> {
   const optimizer = getEffectiveOptimizer(config)
-  if (!('matrixBeta' in optimizer)) return 0
+  const isMuon = 'matrixBeta' in optimizer
+  if (!isMuon) return 0
   const memory = new Memory(backend.vectors(model.size))
   const [x, gradient] = [memory.scratch(), memory.scratch()]
   const takeStep = createLocalStep({
@@ -93,6 +97,7 @@ async function measureUpdateSeconds(
   return measureFastestSeconds(async () => {
     gradient.write(getSharedInitialParameters(model, loopSettings.seed))
     await takeStep(x, gradient, config)
+    // Reading a value waits until the GPU has finished.
     await x.gpu?.readPart(0, 1)
   }).finally(() => memory.dispose())
 }
@@ -105,13 +110,13 @@ async function measureFastestSeconds(work: () => Promise<unknown>): Promise<numb
   await work()
   let [fastestMs, repetitions] = [Number.POSITIVE_INFINITY, 0]
   for (
-    const start = performance.now();
-    repetitions < 2 || performance.now() - start < MEASURE_MS;
+    const measurementStartMs = performance.now();
+    repetitions < 2 || performance.now() - measurementStartMs < MIN_MEASUREMENT_MS;
     repetitions++
   ) {
-    const startedMs = performance.now()
+    const repetitionStartMs = performance.now()
     await work()
-    fastestMs = Math.min(fastestMs, performance.now() - startedMs)
+    fastestMs = Math.min(fastestMs, performance.now() - repetitionStartMs)
   }
   return fastestMs / 1_000
 }

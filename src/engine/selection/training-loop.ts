@@ -10,8 +10,8 @@ import { getSharedInitialParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
 /**
- * Every engine computes m = momentum m + g; x = x - learningRate m, from the initial parameters of
- * this seed.
+ * Every timed implementation computes m = momentum m + g; x = x - learningRate m, from the initial
+ * parameters of this seed.
  */
 export const loopSettings = { momentum: 0.9, learningRate: 0.01, seed: 1 }
 
@@ -22,9 +22,9 @@ export interface TrainingLoop {
 }
 
 export interface BackendLoop extends TrainingLoop {
-  /** null for engines that need no test */
+  /** The result of the backend's self-test, or null if it needs none. */
   selfTest: SelfTest | null
-  /** Takes steps as a run does, which gives a GPU the next ones before it waits for a loss. */
+  /** Takes steps as a run does: it submits the next steps to a GPU before it waits for a loss. */
   steps(count: number): Promise<void>
   dispose(): void
 }
@@ -78,20 +78,20 @@ export async function createTrainingLoop(
 }
 
 /**
- * Returns the time in which all loops take a step, from a stretch of about `durationMs`, and of one step
- * at least.
+ * Returns the milliseconds in which all loops take one step. It measures for about `durationMs`,
+ * and at least one step.
  */
 export async function timeLoops(
   loops: readonly BackendLoop[],
   durationMs: number,
 ): Promise<number> {
-  for (let count = 1; ; ) {
+  for (let stepCount = 1; ; ) {
     const start = performance.now()
-    await Promise.all(loops.map((loop) => loop.steps(count)))
-    const ms = performance.now() - start
-    // A stretch that is nearly long enough counts. Otherwise the number of steps grows, at most a
-    // hundredfold.
-    if (ms >= 0.7 * durationMs) return ms / count
-    count = Math.ceil(count * Math.min(100, durationMs / ms))
+    await Promise.all(loops.map((loop) => loop.steps(stepCount)))
+    const elapsedMs = performance.now() - start
+    // A measurement that is nearly long enough counts. Otherwise the number of steps grows, at most
+    // a hundredfold.
+    if (elapsedMs >= 0.7 * durationMs) return elapsedMs / stepCount
+    stepCount = Math.ceil(stepCount * Math.min(100, durationMs / elapsedMs))
   }
 }

@@ -1,13 +1,13 @@
 /*
- * Remembers what autotuning has found. It is a cache: whatever is missing, old or unreadable is
- * measured again.
+ * Remembers what autotuning has found: the fastest GPU kernels, and the speeds of GPU and CPU. It
+ * is a cache: whatever is missing, old or unreadable is measured again.
  */
 
 import { z } from 'zod'
 import { type KernelVariants, kernelFamilies, variantsByFamily } from '../backends/wgsl/tiles.ts'
 
 const DAY_MS = 86_400_000
-/** Drivers are updated without a page noticing. */
+/** Results expire, because drivers are updated without a page noticing. */
 const MAX_AGE_MS = 30 * DAY_MS
 /** A failure may have had a passing cause, such as another program that filled the GPU's memory. */
 const MAX_AGE_WITH_PROBLEM_MS = DAY_MS
@@ -16,7 +16,7 @@ const MAX_AGE_WITH_PROBLEM_MS = DAY_MS
  * The longest wait for the tuning lock. A tab that the browser has frozen, or a process that was
  * killed, would never release it.
  */
-export const TUNING_TURN_TIMEOUT_MS = 60_000
+export const TUNING_LOCK_TIMEOUT_MS = 60_000
 
 const variantsSchema = z.object(
   Object.fromEntries(
@@ -25,7 +25,7 @@ const variantsSchema = z.object(
 )
 
 const tuningSchema = z.object({
-  /** Raise it when the variants change. */
+  /** Raise this version when the kernel variants change. */
   version: z.literal(1),
   kernels: z.literal('plain').or(variantsSchema) as z.ZodType<KernelVariants>,
   /** `gpuMs` and `cpuMs` are the times of a step of all workers, on the GPU and on one core. */
@@ -58,8 +58,7 @@ export interface TuningStore {
 
 export function parseFreshTuning(stored: unknown): Tuning | null {
   const { data } = tuningSchema.safeParse(stored)
-  return data &&
-    Math.abs(Date.now() - data.measuredAtMs) < (data.problem ? MAX_AGE_WITH_PROBLEM_MS : MAX_AGE_MS)
-    ? data
-    : null
+  if (!data) return null
+  const maxAgeMs = data.problem ? MAX_AGE_WITH_PROBLEM_MS : MAX_AGE_MS
+  return Math.abs(Date.now() - data.measuredAtMs) < maxAgeMs ? data : null
 }

@@ -14,15 +14,15 @@ const MAX_EDITS_PER_LETTER = 0.4
  * Lists the allowed names, and suggests those that were probably meant:
  * `allowed: ring, star. Did you mean ring?`
  */
-export function describeAllowedNames(typed: unknown, names: readonly string[]): string {
-  return `allowed: ${names.join(', ')}${didYouMean(typed, names)}`
+export function describeAllowedNames(typedName: unknown, names: readonly string[]): string {
+  return `allowed: ${names.join(', ')}${didYouMean(typedName, names)}`
 }
 
 /**
  * Returns `. Did you mean ring?`, to be added to an error, or an empty text if no name is similar.
  */
-export function didYouMean(typed: unknown, names: readonly string[]): string {
-  const suggestions = findSimilarNames(typed, names)
+export function didYouMean(typedName: unknown, names: readonly string[]): string {
+  const suggestions = findSimilarNames(typedName, names)
   return suggestions.length > 0 ? `. Did you mean ${suggestions.join(' or ')}?` : ''
 }
 
@@ -30,24 +30,24 @@ export function didYouMean(typed: unknown, names: readonly string[]): string {
  * Returns the names that begin with the given word. If there are none, returns those in which a
  * word begins or ends with it, and otherwise those with the fewest typing errors.
  */
-function findSimilarNames(typed: unknown, names: readonly string[]): string[] {
-  const word = typeof typed === 'string' ? simplifyName(typed) : ''
+function findSimilarNames(typedName: unknown, names: readonly string[]): string[] {
+  const word = typeof typedName === 'string' ? simplifyName(typedName) : ''
   if (word === '' || word.length > MAX_LETTERS) return []
   if (word.length >= MIN_PART_LENGTH) {
     const partMatches = names.filter((name) => hasPart(name, word))
     const exactMatches = partMatches.filter((name) => simplifyName(name) === word)
     const prefixMatches = partMatches.filter((name) => simplifyName(name).startsWith(word))
-    const best = [exactMatches, prefixMatches, partMatches].find(({ length }) => length > 0)
-    if (best) return best.slice(0, MAX_SUGGESTIONS)
+    const bestMatches = [exactMatches, prefixMatches, partMatches].find(({ length }) => length > 0)
+    if (bestMatches) return bestMatches.slice(0, MAX_SUGGESTIONS)
   }
-  const edits = names.map((name) => {
+  const editCounts = names.map((name) => {
     const longerLength = Math.max(word.length, simplifyName(name).length)
     const count = editDistance(word, simplifyName(name))
     return count <= MAX_EDITS_PER_LETTER * longerLength ? count : Number.POSITIVE_INFINITY
   })
-  const minEdits = Math.min(...edits)
+  const minEdits = Math.min(...editCounts)
   return names
-    .filter((_, i) => Number.isFinite(minEdits) && edits[i] === minEdits)
+    .filter((_, i) => Number.isFinite(minEdits) && editCounts[i] === minEdits)
     .slice(0, MAX_SUGGESTIONS)
 }
 
@@ -69,17 +69,22 @@ const simplifyName = (name: string) => name.toLowerCase().replace(/[-_ ]/g, '')
  * (optimal string alignment, a Damerau-Levenshtein distance).
  */
 function editDistance(a: string, b: string): number {
-  const rows = Array.from({ length: a.length + 1 }, (_, i) =>
+  const distances = Array.from({ length: a.length + 1 }, (_, i) =>
     Array.from({ length: b.length + 1 }, (_, j) => (i === 0 ? j : i)),
   )
   for (let i = 1; i <= a.length; i++)
     for (let j = 1; j <= b.length; j++) {
-      const replaced = rows[i - 1][j - 1] + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const swapped =
+      const costWithReplacement = distances[i - 1][j - 1] + (a[i - 1] === b[j - 1] ? 0 : 1)
+      const costWithSwap =
         i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
-          ? rows[i - 2][j - 2] + 1
-          : replaced
-      rows[i][j] = Math.min(rows[i - 1][j] + 1, rows[i][j - 1] + 1, replaced, swapped)
+          ? distances[i - 2][j - 2] + 1
+          : costWithReplacement
+      distances[i][j] = Math.min(
+        distances[i - 1][j] + 1,
+        distances[i][j - 1] + 1,
+        costWithReplacement,
+        costWithSwap,
+      )
     }
-  return rows[a.length][b.length]
+  return distances[a.length][b.length]
 }

@@ -11,12 +11,15 @@ export class TextError extends Error {
 }
 
 /** Number of bytes at the beginning of a file that show its encoding. */
-const START_BYTES = 4_096
+const ENCODING_SAMPLE_BYTES = 4_096
 /** UTF-16 text has at least one NUL in this many bytes. */
 const UTF16_MAX_BYTES_PER_NULL = 100
-/** Its NULs are at least this many times as frequent at even positions as at odd ones, or vice versa. */
+/**
+ * In UTF-16 text, NULs are at least this many times as frequent at even positions as at odd ones,
+ * or vice versa.
+ */
 const UTF16_MIN_NULL_IMBALANCE = 20
-/** In most scripts, it has at least one control byte in this many bytes. */
+/** In most scripts, UTF-16 text has at least one control byte in this many bytes. */
 const UTF16_MAX_BYTES_PER_CONTROL = 5
 /** An error quotes this many characters on each side of an unreadable one. */
 const EXCERPT_RADIUS = 20
@@ -33,7 +36,7 @@ function detectUnicodeEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-1
   const [first, second] = bytes
   if (first === 0xff && second === 0xfe) return 'utf-16le'
   if (first === 0xfe && second === 0xff) return 'utf-16be'
-  const firstBytes = bytes.subarray(0, START_BYTES)
+  const firstBytes = bytes.subarray(0, ENCODING_SAMPLE_BYTES)
   let evenNulls = 0
   let oddNulls = 0
   let controlCount = 0
@@ -44,10 +47,10 @@ function detectUnicodeEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-1
   }
   const maxNulls = Math.max(evenNulls, oddNulls)
   const hasFewNulls = maxNulls === 0 || firstBytes.length > UTF16_MAX_BYTES_PER_NULL * maxNulls
-  const hasNullsAtBoth = maxNulls < UTF16_MIN_NULL_IMBALANCE * Math.min(evenNulls, oddNulls)
+  const hasNullsAtEvenAndOdd = maxNulls < UTF16_MIN_NULL_IMBALANCE * Math.min(evenNulls, oddNulls)
   // A few NULs, or some at both even and odd positions, come from damage or from a file that is no
   // text.
-  if (hasFewNulls || hasNullsAtBoth) return 'utf-8'
+  if (hasFewNulls || hasNullsAtEvenAndOdd) return 'utf-8'
   // In UTF-16, most scripts have a byte in every character that would be a control character in
   // UTF-8. Chinese and Japanese do not, but would hardly ever be valid UTF-8.
   const hasFewControls = firstBytes.length > UTF16_MAX_BYTES_PER_CONTROL * controlCount
@@ -95,7 +98,7 @@ export function createTextStream(
   /** The bytes that have arrived before the encoding was detected. */
   let firstBytes = new Uint8Array()
   // The \n after a \r may be in the next piece.
-  let pendingReturn = ''
+  let pendingCarriageReturn = ''
   let lineCount = 0
   const decodeAndEnqueue = (
     bytes: Uint8Array<ArrayBuffer>,
@@ -104,12 +107,12 @@ export function createTextStream(
   ) => {
     let text: string
     try {
-      text = pendingReturn + decodeChunk(textDecoder, bytes)
+      text = pendingCarriageReturn + decodeChunk(textDecoder, bytes)
     } catch {
       throw createEncodingError(textDecoder.encoding, bytes, lineCount)
     }
-    pendingReturn = text.endsWith('\r') ? '\r' : ''
-    text = text.slice(0, text.length - pendingReturn.length).replace(/\r\n?/g, '\n')
+    pendingCarriageReturn = text.endsWith('\r') ? '\r' : ''
+    text = text.slice(0, text.length - pendingCarriageReturn.length).replace(/\r\n?/g, '\n')
     for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) lineCount++
     if (text !== '') controller.enqueue(text)
   }
@@ -122,11 +125,11 @@ export function createTextStream(
     transform(piece, controller) {
       if (decoder) return decodeAndEnqueue(piece, decoder, controller)
       firstBytes = concatBytes(firstBytes, piece)
-      if (firstBytes.length >= START_BYTES) startDecoding(controller)
+      if (firstBytes.length >= ENCODING_SAMPLE_BYTES) startDecoding(controller)
     },
     flush(controller) {
       const finalDecoder = decoder ?? startDecoding(controller)
-      if (pendingReturn) controller.enqueue('\n')
+      if (pendingCarriageReturn) controller.enqueue('\n')
       try {
         controller.enqueue(finalDecoder.decode())
       } catch {
@@ -170,23 +173,23 @@ function createEncodingError(encoding: string, bytes: Uint8Array, linesBefore = 
 }
 
 /** Matches a number with a decimal comma, as most of Europe writes it. */
-const DECIMAL_COMMA = /:\s*(-?\d+),(\d+)\s*[,}\n]/
+const DECIMAL_COMMA_PATTERN = /:\s*(-?\d+),(\d+)\s*[,}\n]/
 /**
  * Many editors allow comments and a trailing comma in JSON. The first group keeps texts in quotes
  * as they are.
  */
-const COMMENT = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
-const TRAILING_COMMA = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
+const COMMENT_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
+const TRAILING_COMMA_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
 
 /** Parses JSON that people may have edited. @throws TextError that names the wrong line */
 export function parseJsonText(text: string): unknown {
-  const strictJson = text.replace(COMMENT, '$1').replace(TRAILING_COMMA, '$1')
+  const strictJson = text.replace(COMMENT_PATTERN, '$1').replace(TRAILING_COMMA_PATTERN, '$1')
   try {
     return JSON.parse(strictJson)
   } catch (error) {
     if (strictJson.trim() === '') throw new TextError('is empty')
     const message = (error as Error).message.replace(/\s+/g, ' ')
-    const [, whole, decimals] = DECIMAL_COMMA.exec(strictJson) ?? []
+    const [, whole, decimals] = DECIMAL_COMMA_PATTERN.exec(strictJson) ?? []
     if (decimals)
       throw new TextError(`is no JSON: write ${whole}.${decimals} instead of ${whole},${decimals}`)
     const [, position] = / in JSON at position (\d+)/.exec(message) ?? []

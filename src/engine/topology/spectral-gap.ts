@@ -14,11 +14,11 @@ import { resolveTopology } from './own-graph.ts'
 export function spectralGap(W: MixingMatrix): number {
   const n = W.length
   if (n === 1) return 1
-  const symmetric = W.every((row, i) => row.every((w, j) => Math.abs(w - W[j][i]) <= 1e-6 * w))
+  const isSymmetric = W.every((row, i) => row.every((w, j) => Math.abs(w - W[j][i]) <= 1e-6 * w))
   // Subtracting 1 / n replaces the eigenvalue of the all-ones vector by 0.
   return (
     1 -
-    (symmetric
+    (isSymmetric
       ? spectralRadius(W.map((row) => row.map((w) => w - 1 / n)))
       : Math.max(...circulantEigenvalueMagnitudes(W[0])))
   )
@@ -41,8 +41,9 @@ function circulantEigenvalueMagnitudes(row: number[]): number[] {
  * Returns the share of disagreement that a round of gossip removes. For fixed graphs this is the
  * spectral gap. For time-varying topologies it is 1 - rho, where rho is the mean factor by which a
  * round shrinks the distance to the mean.
- *  - one-peer exponential: rho^p = ||W_(p-1) ... W_0 - J|| over the p rounds in which every hop has
- *    its turn. It is 0 for 2^p workers, who then all have the exact mean.
+ *  - one-peer exponential: rho^p = ||W_(p-1) ... W_0 - J|| over the p rounds in which each distance has
+ *    its turn, where J averages over all workers. rho is 0 for 2^p workers, who then all have
+ *    the exact mean.
  *  - Base-2 graph: rho is 0, because all have the exact mean at the end of the sequence.
  *  - random matching: rho^2 = lambda_2(E[W^T W]), over all ways to make pairs.
  *  - the user's own matrix: rho^2 = lambda_2(W^T W), which gives the spectral gap if W is
@@ -59,10 +60,10 @@ export function gapPerRound(topology: Topology, n: number): number {
     return 1 - Math.max(0, 1 - spectralGap(periodProduct)) ** (1 / rounds.length)
   }
   if (topology === 'random-matching') {
-    // W is a projection, so W^T W = W. Each pair meets with probability 1 / m and then has weights
-    // of 1/2.
-    const m = n % 2 === 0 ? n - 1 : n
-    return 1 - Math.sqrt(1 - n / (2 * m))
+    // W is a projection, so W^T W = W. All pairs meet with the same probability, and then have
+    // weights of 1/2.
+    const inverseMeetingProbability = n % 2 === 0 ? n - 1 : n
+    return 1 - Math.sqrt(1 - n / (2 * inverseMeetingProbability))
   }
   if (topology === 'kautz') return kautzGap(n)
   if (typeof topology === 'string') return spectralGap(mixingMatrix(topology, n))

@@ -1,5 +1,5 @@
 import { openDB } from 'idb'
-import { TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../../engine/index.ts'
+import { TUNING_LOCK_TIMEOUT_MS, type TuningStore } from '../../../engine/index.ts'
 import { createLazyConnection, withStorageTimeout } from '../../base/database.ts'
 import { getLockManager } from '../../base/locks.ts'
 
@@ -33,7 +33,7 @@ export const browserTunings: TuningStore = {
       locks
         .request(
           'tabswarm autotuning',
-          { signal: AbortSignal.timeout(TUNING_TURN_TIMEOUT_MS) },
+          { signal: AbortSignal.timeout(TUNING_LOCK_TIMEOUT_MS) },
           () => new Promise<void>((endTurn) => resolve(endTurn)),
         )
         .catch(reject)

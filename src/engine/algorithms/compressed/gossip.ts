@@ -79,7 +79,7 @@ export function withCompressedGossip(
           const rounds = sendsOneMessage ? [transfers] : transfers.map((transfer) => [transfer])
           for (const round of rounds) {
             // All compressions start before any is awaited, so that a GPU needs only one read-back.
-            const sent = await Promise.all(
+            const sentMessages = await Promise.all(
               round.map(({ compressor, prepareMessage, vector }) =>
                 compressor.compress(prepareMessage(vector), context.step),
               ),
@@ -87,11 +87,11 @@ export function withCompressedGossip(
             const mixed = parts.isGraphChanging
               ? []
               : await context.mixMessages(
-                  sent,
+                  sentMessages,
                   round.map(({ kind }) => kind),
                 )
             for (const [k, { applyRound, vector }] of round.entries())
-              await applyRound(vector, sent[k], mixed[k], context)
+              await applyRound(vector, sentMessages[k], mixed[k], context)
           }
           await context.mixSideData?.()
         },
@@ -111,7 +111,7 @@ interface VectorGossip extends Pick<Algorithm, 'writeCopiesPull'> {
    * @param mixed the messages of all workers, mixed by W. On a time-varying graph there is none,
    * and this function does the round itself.
    */
-  applyRound(vector: Vector, sent: Message, mixed: Message, context: StepContext): unknown
+  applyRound(vector: Vector, sentMessage: Message, mixed: Message, context: StepContext): unknown
   restart(context: RosterChangeContext): unknown
 }
 
@@ -131,9 +131,9 @@ function createCopiesGossip(
   return {
     writeCopiesPull: copies.writePull,
     prepareMessage: (vector) => scratch.set(vector).add(-1, copies.ownCopy),
-    applyRound(vector, sent, mixed, context) {
-      if (!fixedGraphCopies) return copies.gossip(vector, gamma, sent, context, kind)
-      fixedGraphCopies.addIncrements(sent, mixed)
+    applyRound(vector, sentMessage, mixed, context) {
+      if (!fixedGraphCopies) return copies.gossip(vector, gamma, sentMessage, context, kind)
+      fixedGraphCopies.addIncrements(sentMessage, mixed)
       return fixedGraphCopies.pull(vector, gamma)
     },
     async restart(context) {
@@ -145,9 +145,9 @@ function createCopiesGossip(
 }
 
 /**
- * A tracker changes entirely with each batch, so a copy of the last one says nothing. Its sum over
- * the steps changes slowly, and is what moves the model. CHOCO's gossip on that sum is error
- * feedback on the tracker, if the graph is fixed:
+ * Gossips a gradient tracker v. A tracker changes entirely with each batch, so a public copy of its
+ * last value is useless. Its sum over the steps changes slowly, and is what moves the model. If the
+ * graph is fixed, CHOCO-SGD's gossip on that sum equals error feedback on the tracker:
  *
  *     e = e + v,   c = compress(e),   e = e - c,   v = v + gamma (mix(c) - c)
  */
@@ -155,9 +155,9 @@ function createErrorFeedbackGossip({ memory }: AlgorithmParts, gamma: number): V
   const residual = memory.vector('residual of tracker')
   return {
     prepareMessage: (vector) => residual.add(1, vector),
-    applyRound(vector, sent, mixed) {
-      residual.addMessage(-1, sent)
-      vector.addMessage(gamma, mixed).addMessage(-gamma, sent)
+    applyRound(vector, sentMessage, mixed) {
+      residual.addMessage(-1, sentMessage)
+      vector.addMessage(gamma, mixed).addMessage(-gamma, sentMessage)
     },
     restart: () => residual.zero(),
   }

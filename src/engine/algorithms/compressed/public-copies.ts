@@ -10,7 +10,7 @@ import type { Vector } from '../../base/vector.ts'
 import type { StepContext } from '../types.ts'
 
 /**
- * One worker's share of the public copies h_j, which stand for the models in gossip. Only their
+ * What one worker keeps of the public copies h_j, which stand for the models in gossip. Only their
  * compressed increments are sent:
  *
  *     h_i = h_i + increment
@@ -92,9 +92,9 @@ export function createSeparateCopies(
 ): PublicCopies {
   const ownCopy = memory.vector(`own copy${nameSuffix}`, start)
   /** the value that every copy starts from */
-  const origin = memory.vector(`first copy${nameSuffix}`, start)
-  const copies = new Map<number, Vector>()
-  const ledger = memory.value(`increments${nameSuffix}`, {
+  const initialCopy = memory.vector(`first copy${nameSuffix}`, start)
+  const copiesByRank = new Map<number, Vector>()
+  const incrementLog = memory.value(`increments${nameSuffix}`, {
     /** the latest increments, as long as together they are shorter than h */
     recent: [] as Message[],
     /** the number of increments that this worker has made */
@@ -106,20 +106,25 @@ export function createSeparateCopies(
   })
   // Checkpoints of release 0.2.0 have increments without their codes. Sending all of h gives the
   // same copies.
-  if (ledger.value.recent.some((message) => 'values' in message && message.bits && !message.codes))
-    ledger.value.recent = []
+  if (
+    incrementLog.value.recent.some(
+      (message) => 'values' in message && message.bits && !message.codes,
+    )
+  )
+    incrementLog.value.recent = []
 
   const recordIncrement = (increment: Message) => {
-    const { recent } = ledger.value
-    ledger.value.made++
+    const { recent } = incrementLog.value
+    incrementLog.value.made++
     recent.push(increment)
-    let scalars = recent.reduce((sum, message) => sum + countScalars(message), 0)
-    while (scalars >= ownCopy.size) scalars -= countScalars(recent.shift() as Message)
+    let recentScalarCount = recent.reduce((sum, message) => sum + countScalars(message), 0)
+    while (recentScalarCount >= ownCopy.size)
+      recentScalarCount -= countScalars(recent.shift() as Message)
   }
   const getNeighborCopy = (rank: number): Vector => {
-    const copy = copies.get(rank) ?? memory.vector(`copy ${rank}${nameSuffix}`, origin)
-    copies.set(rank, copy)
-    if (!ledger.value.heard.includes(rank)) ledger.value.heard.push(rank)
+    const copy = copiesByRank.get(rank) ?? memory.vector(`copy ${rank}${nameSuffix}`, initialCopy)
+    copiesByRank.set(rank, copy)
+    if (!incrementLog.value.heard.includes(rank)) incrementLog.value.heard.push(rank)
     return copy
   }
   return {
@@ -127,7 +132,7 @@ export function createSeparateCopies(
     async gossip(x, gamma, increment, context, kind) {
       ownCopy.addMessage(1, increment)
       recordIncrement(increment)
-      const { recent, made: incrementCount, known: receivedCounts } = ledger.value
+      const { recent, made: incrementCount, known: receivedCounts } = incrementLog.value
       const messages = new Map<number, Message[]>()
       for (const rank of context.neighbors()) {
         const missedCount = incrementCount - (receivedCounts[rank] ?? 0)
@@ -155,11 +160,11 @@ export function createSeparateCopies(
           x.add(gamma * weight, getNeighborCopy(rank)).add(-gamma * weight, ownCopy)
     },
     restart(common) {
-      for (const rank of ledger.value.heard) memory.deleteVector(`copy ${rank}${nameSuffix}`)
-      copies.clear()
-      ledger.value = { recent: [], made: 0, known: {}, heard: [] }
+      for (const rank of incrementLog.value.heard) memory.deleteVector(`copy ${rank}${nameSuffix}`)
+      copiesByRank.clear()
+      incrementLog.value = { recent: [], made: 0, known: {}, heard: [] }
       ownCopy.set(common)
-      origin.set(common)
+      initialCopy.set(common)
     },
   }
 }

@@ -49,8 +49,8 @@ export function withCompression(
 }
 
 /**
- * Workers send how far they have come from the last common model, with error feedback (Basu et al.
- * 2019, Qsparse-local-SGD). Other vectors are sent in the same way, as their distance from zero.
+ * Workers send the difference between their model and the last common model, with error feedback
+ * (Basu et al. 2019, Qsparse-local-SGD). Other vectors are sent whole, also with error feedback.
  *
  *     e = e + x - x_start,   c = compress(e),   e = e - c,   x = x_start + average(c)
  */
@@ -76,16 +76,16 @@ function withCompressedAverages(
           if (!vector) continue
           update.set(vector)
           if (kind === 'model') update.add(-1, commonModel)
-          const sent = await compressor.compress(
+          const sentMessage = await compressor.compress(
             update.scale(weight).add(1, residual),
             context.step,
           )
-          const mean = await context.averageMessage(sent, { kind })
+          const mean = await context.averageMessage(sentMessage, { kind })
           // The residual changes only after the exchange has succeeded. After an interrupted
           // exchange, the update is still in the model, and would count twice if it were in the
           // residual too.
           if (context.participation?.includesThisWorker !== false)
-            residual.set(update).addMessage(-1, sent)
+            residual.set(update).addMessage(-1, sentMessage)
           if (kind === 'model') vector.set(commonModel)
           else vector.zero()
           vector.addMessage(1, mean)
@@ -115,7 +115,7 @@ function withCompressedDownlink(
 ): Algorithm {
   // Only the server needs the residuals, so each is created when the server first answers with its
   // kind.
-  const kinds = memory.value<VectorKind[]>('kinds of the downlink', [])
+  const residualKinds = memory.value<VectorKind[]>('kinds of the downlink', [])
   const toResidualName = (kind: VectorKind) => `downlink residual of ${kind}`
   const compressMean = async (
     mean: Message,
@@ -124,12 +124,12 @@ function withCompressedDownlink(
   ) => {
     // Stored checkpoints keep the residual of models under the kind `residual`.
     const kind = messageKind === 'model' ? 'residual' : messageKind
-    if (!kinds.value.includes(kind)) kinds.value = [...kinds.value, kind]
+    if (!residualKinds.value.includes(kind)) residualKinds.value = [...residualKinds.value, kind]
     const residual: Vector =
       memory.findVector(toResidualName(kind)) ?? memory.vector(toResidualName(kind))
-    const sent = await compressor.compress(residual.addMessage(1, mean), step)
-    residual.addMessage(-1, sent)
-    return sent
+    const sentMessage = await compressor.compress(residual.addMessage(1, mean), step)
+    residual.addMessage(-1, sentMessage)
+    return sentMessage
   }
   return {
     ...algorithm,
@@ -145,7 +145,7 @@ function withCompressedDownlink(
     // After workers have joined or left, another worker may be the server. The residuals are
     // dropped, because the algorithm restores the common state without them.
     onRosterChange(context) {
-      for (const kind of kinds.value) memory.deleteVector(toResidualName(kind))
+      for (const kind of residualKinds.value) memory.deleteVector(toResidualName(kind))
       return algorithm.onRosterChange(context)
     },
   }

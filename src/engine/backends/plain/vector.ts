@@ -9,8 +9,8 @@ import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 
 /**
  * A vector in a plain array, with the roundings of float32 arithmetic. It is for vectors of a few
- * values, for which a device costs more time than it saves, and for pages that should work without
- * one.
+ * values, for which a compute backend costs more time than it saves, and for pages that should work
+ * without a backend.
  */
 class PlainVector implements Vector {
   private readonly values: Float32Array
@@ -56,20 +56,20 @@ class PlainVector implements Vector {
     return this
   }
 
-  addMessage(a: number, m: Message): this {
-    if (m.size !== this.size)
-      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+  addMessage(a: number, message: Message): this {
+    if (message.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${message.size} do not fit`)
     const factor = Math.fround(a)
-    forEachValue(m, (index, value) => {
+    forEachValue(message, (index, value) => {
       this.values[index] += Math.fround(factor * value)
     })
     return this
   }
 
-  zeroAt(m: Message): this {
-    if (m.size !== this.size)
-      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
-    forEachValue(m, (index) => {
+  zeroAt(message: Message): this {
+    if (message.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${message.size} do not fit`)
+    forEachValue(message, (index) => {
       this.values[index] = 0
     })
     return this

@@ -1,6 +1,6 @@
 /*
- * Prepares a plan for the CPU: allocates memory for its values, and binds each operation to its
- * kernel and its addresses.
+ * Prepares a plan (the list of operations of a model's passes) for the CPU: allocates memory for
+ * its values, and binds each operation to its kernel and its addresses.
  */
 
 import type { Base } from '../../models/types.ts'
@@ -25,24 +25,24 @@ export interface CpuPlan {
 
 /** Allocates the memory of a plan. @throws LabError `backend` if there is not enough */
 export function compileForCpu(plan: NetworkPlan, heap: Heap): CpuPlan {
-  const addresses: number[] = []
+  const allocatedAddresses: number[] = []
   let bytes = 0
   const allocate = (floats: number) => {
     const address = heap.allocate(floats)
-    addresses.push(address)
+    allocatedAddresses.push(address)
     bytes += floats * 4
     return address
   }
   const baseWeights = plan.model.base && acquireBaseInHeap(heap, plan.model.base)
   const destroy = () => {
     baseWeights?.release()
-    for (const address of addresses) heap.release(address)
+    for (const address of allocatedAddresses) heap.release(address)
   }
   try {
     const labelBytes = plan.batch * plan.model.positions * (plan.model.extras.regression ? 4 : 1)
-    const slots = plan.memory.slots.map(allocate)
+    const slotAddresses = plan.memory.slots.map(allocate)
     const layout: PlanAddresses = {
-      addressOf: ({ id }) => slots[plan.memory.slotByRegion.get(id) as number],
+      addressOf: ({ id }) => slotAddresses[plan.memory.slotByRegion.get(id) as number],
       labels: allocate(Math.ceil(labelBytes / 4)),
       /**
        * Stored images have one byte for each value. `table` maps each byte of each channel to its
@@ -57,8 +57,8 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): CpuPlan {
         ? allocate(plan.model.size)
         : undefined,
     }
-    // A plan can run with fewer images than it has room for, and the labels of the others must be
-    // valid.
+    // A plan can run with fewer images than it has room for, and the labels of the unused places
+    // must be valid too.
     heap.bytes(layout.labels, labelBytes).fill(0)
     const steps = plan.operations.map((operation) => ({
       operation,

@@ -61,9 +61,9 @@ interface FusedConvPasses extends Pick<ConvPasses, 'scratch'> {
 
 /**
  * With more weights than this, reading all of them for each row of an image takes longer than
- * gathering pixels.
+ * gathering pixels, as the strategy by taps does.
  */
-const MANY_WEIGHTS = 2 ** 16
+const MAX_WEIGHTS_BY_ROWS = 2 ** 16
 
 /**
  * Chooses the strategy for a shape. That must not depend on the batch size, because threads divide
@@ -81,7 +81,7 @@ export function chooseConvolution(shape: ConvShape, kernels: Kernels): FusedConv
   )
     return convolveByWinograd(shape, kernels)
   const patchSize = kernel * kernel * channels
-  const hasManyWeights = kernel * stride > 1 && patchSize * outChannels > MANY_WEIGHTS
+  const hasManyWeights = kernel * stride > 1 && patchSize * outChannels > MAX_WEIGHTS_BY_ROWS
   const areStrategiesBitwiseEqual =
     channels % 16 === 0 &&
     outChannels % 16 === 0 &&
@@ -156,7 +156,7 @@ export function withWindowShape<A extends unknown[]>(
   }
 }
 
-const sameForAllPasses = (floats: number) => ({
+const sameScratchForAllPasses = (floats: number) => ({
   forward: floats,
   inputGradient: floats,
   filterGradient: floats,
@@ -178,7 +178,7 @@ export function convolveByRows(shape: ConvShape, kernels: Kernels): ConvPasses {
     pad,
   ] as const
   return {
-    scratch: sameForAllPasses(
+    scratch: sameScratchForAllPasses(
       kernels.convScratch(height, width, channels, outChannels, kernel, pad),
     ),
     forward: (x, weight, bias, y, scratch) => kernels.conv(x, weight, bias, y, ...sizes, scratch),
@@ -232,7 +232,7 @@ function convolveByWinograd(
 export function convolveByTaps(shape: ConvShape, kernels: Kernels): ConvPasses {
   const { channels, outChannels, groups = 1 } = shape
   return {
-    scratch: sameForAllPasses(kernels.tapsScratch(channels, outChannels, groups)),
+    scratch: sameScratchForAllPasses(kernels.tapsScratch(channels, outChannels, groups)),
     forward: withWindowShape(shape, kernels, (x, weight, bias, y, scratch) =>
       kernels.tapsConv(x, weight, bias, y, outChannels, groups, scratch),
     ),
@@ -246,7 +246,7 @@ export function convolveByTaps(shape: ConvShape, kernels: Kernels): ConvPasses {
 }
 
 const convolveDepthwise = (shape: ConvShape, kernels: Kernels): ConvPasses => ({
-  scratch: sameForAllPasses(kernels.depthwiseScratch(countTaps(shape))),
+  scratch: sameScratchForAllPasses(kernels.depthwiseScratch(countTaps(shape))),
   forward: withWindowShape(shape, kernels, kernels.depthwise),
   inputGradient: withWindowShape(shape, kernels, kernels.depthwiseInputGradient),
   filterGradient: withWindowShape(shape, kernels, kernels.depthwiseFilterGradient),

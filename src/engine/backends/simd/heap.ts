@@ -25,7 +25,10 @@ export class Heap {
   private readonly memory: WebAssembly.Memory
   private allocatedBlocks = 0
 
-  /** @param usesIntegers whether plans in this memory are those of the backend int16 */
+  /**
+   * @param usesIntegers whether this memory belongs to the backend `int16`, whose kernels multiply
+   * in integers
+   */
   constructor(
     module: WebAssembly.Module,
     readonly usesIntegers = false,
@@ -49,7 +52,10 @@ export class Heap {
     return this.memory.buffer.byteLength
   }
 
-  /** @throws LabError `backend` if the memory cannot grow that much */
+  /**
+   * Allocates room for this many floats, and returns its address.
+   * @throws LabError `backend` if the memory cannot grow that much
+   */
   allocate(floats: number): number {
     try {
       if (floats * 4 > MAX_BLOCK_BYTES) throw new Error('more than a block can have')
@@ -97,8 +103,8 @@ export class Heap {
 
 /** The `fused` kernels use fused multiply-add, which rounds once instead of twice. */
 const kernelFileNames = { plain: 'kernels', fused: 'kernels-fused' }
-type Rounding = keyof typeof kernelFileNames
-const modules = new Map<Rounding, Promise<WebAssembly.Module>>()
+type KernelBuild = keyof typeof kernelFileNames
+const modules = new Map<KernelBuild, Promise<WebAssembly.Module>>()
 
 /** @throws LabError `backend` if the kernels cannot be loaded */
 export const openHeap = async (name: BackendName): Promise<Heap> =>
@@ -106,20 +112,20 @@ export const openHeap = async (name: BackendName): Promise<Heap> =>
 
 /** Returns the compiled kernels, loaded once for this thread. */
 function loadModule(name: BackendName): Promise<WebAssembly.Module> {
-  const rounding = name === 'fma' ? 'fused' : 'plain'
+  const build = name === 'fma' ? 'fused' : 'plain'
   const module =
-    modules.get(rounding) ??
-    (inBrowser() ? fetchModule(rounding) : readModule(rounding)).catch((error) => {
+    modules.get(build) ??
+    (inBrowser() ? fetchModule(build) : readModule(build)).catch((error) => {
       // The next call tries again.
-      modules.delete(rounding)
+      modules.delete(build)
       throw error
     })
-  modules.set(rounding, module)
+  modules.set(build, module)
   return module
 }
 
-async function fetchModule(rounding: Rounding): Promise<WebAssembly.Module> {
-  const url = (await import('./kernels-url.ts')).kernelUrls[rounding]
+async function fetchModule(build: KernelBuild): Promise<WebAssembly.Module> {
+  const url = (await import('./kernels-url.ts')).kernelUrls[build]
   const response = await fetch(url)
   if (!response.ok)
     throw new LabError(
@@ -130,13 +136,14 @@ async function fetchModule(rounding: Rounding): Promise<WebAssembly.Module> {
   return WebAssembly.compile(await response.arrayBuffer())
 }
 
-async function readModule(rounding: Rounding): Promise<WebAssembly.Module> {
+async function readModule(build: KernelBuild): Promise<WebAssembly.Module> {
   // Some versions of Node only accept the fused kernels after this check, which sets a flag.
-  if (rounding === 'fused') hasFusedMultiplyAdd()
+  if (build === 'fused') hasFusedMultiplyAdd()
   // The command line sets this variable for its threads if V8 has 256-bit SIMD, which gives the
   // same results. Deno would ask for a permission to read it.
-  const isWide = !('Deno' in globalThis) && globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
+  const hasWideSimd =
+    !('Deno' in globalThis) && globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
   return WebAssembly.compile(
-    await readKernels(`${kernelFileNames[rounding]}${isWide ? '-wide' : ''}.wasm`),
+    await readKernels(`${kernelFileNames[build]}${hasWideSimd ? '-wide' : ''}.wasm`),
   )
 }

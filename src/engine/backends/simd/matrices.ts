@@ -35,7 +35,10 @@ export function orthogonalizeInHeap(
   heap.floats(vector.address, vector.size).fill(0, previousEnd)
 }
 
-/** Returns the function that multiplies matrices in float64, as trainer version 6 does. */
+/**
+ * Returns the function that computes a b^T [n, m] in float64, for a [n, length] and b [m, length].
+ * Runs with trainer version 6 orthogonalize with it.
+ */
 export const createFloat64Products =
   (heap: Heap): Products =>
   (a, b, { n, m, length, isSymmetric }) => {
@@ -63,9 +66,9 @@ export const createFloat64Products =
   }
 
 /**
- * Returns the iteration with int16 matrix products, which answers false for a shape that it cannot
- * take. It updates X in every step. Iterating on A alone would need fewer products, but amplify
- * their rounding errors.
+ * Returns the iteration with int16 matrix products. That function returns false for a shape that it
+ * cannot handle. It updates X in every step. Iterating on A alone would need fewer products, but
+ * amplify their rounding errors.
  */
 export const createInt16NewtonSchulz =
   (heap: Heap): NewtonSchulz =>
@@ -74,9 +77,11 @@ export const createInt16NewtonSchulz =
     if (rows % 16 !== 0 || columns % 16 !== 0) return false
     const { int16Multiply, int16Scratch, scale, addScaled } = heap.kernels
     const size = values.length
-    const gram = heap.allocate(2 * (shortSide * shortSide + size) + int16Scratch(columns, longSide))
-    const polynomial = gram + 4 * shortSide * shortSide
-    let x = polynomial + 4 * shortSide * shortSide
+    const gramAddress = heap.allocate(
+      2 * (shortSide * shortSide + size) + int16Scratch(columns, longSide),
+    )
+    const polynomialAddress = gramAddress + 4 * shortSide * shortSide
+    let x = polynomialAddress + 4 * shortSide * shortSide
     let nextX = x + 4 * size
     const scratch = nextX + 4 * size
     const isWide = rows === shortSide
@@ -89,13 +94,25 @@ export const createInt16NewtonSchulz =
        * The arguments are: left factor, whether it is transposed, right factor, whether it is
        * transposed, result, the three sizes, and an addend with its row stride (0: none).
        */
-      int16Multiply(x, !isWide, x, isWide, gram, shortSide, longSide, shortSide, 0, 0, scratch)
       int16Multiply(
-        gram,
+        x,
+        !isWide,
+        x,
+        isWide,
+        gramAddress,
+        shortSide,
+        longSide,
+        shortSide,
+        0,
+        0,
+        scratch,
+      )
+      int16Multiply(
+        gramAddress,
         true,
-        gram,
+        gramAddress,
         false,
-        polynomial,
+        polynomialAddress,
         shortSide,
         shortSide,
         shortSide,
@@ -103,12 +120,12 @@ export const createInt16NewtonSchulz =
         0,
         scratch,
       )
-      scale(polynomial, c / a, shortSide * shortSide)
-      addScaled(polynomial, b / a, gram, shortSide * shortSide)
+      scale(polynomialAddress, c / a, shortSide * shortSide)
+      addScaled(polynomialAddress, b / a, gramAddress, shortSide * shortSide)
       int16Multiply(
-        isWide ? polynomial : x,
+        isWide ? polynomialAddress : x,
         false,
-        isWide ? x : polynomial,
+        isWide ? x : polynomialAddress,
         false,
         nextX,
         rows,
@@ -122,6 +139,6 @@ export const createInt16NewtonSchulz =
       ;[x, nextX] = [nextX, x]
     }
     values.set(heap.floats(x, size))
-    heap.release(gram)
+    heap.release(gramAddress)
     return true
   }

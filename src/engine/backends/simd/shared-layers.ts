@@ -1,8 +1,9 @@
 /*
  * Lets threads share a batch that cannot be divided into parts, because batch normalization needs
- * all of it. They share its convolutions instead: on the way forward each takes some of the images,
- * and on the way back helpers compute the gradients of the filters while this thread goes on. Every
- * sum is still added up by one thread, in the same order, so results stay bitwise equal.
+ * all of it. They share its convolutions instead: in the forward pass each thread takes some of the
+ * images, and in the backward pass helper threads compute the gradients of the filters while this
+ * thread goes on. Every sum is still added up by one thread, in the same order, so results stay
+ * bitwise equal.
  */
 
 import { listLayerParameters } from '../../models/groups.ts'
@@ -21,13 +22,14 @@ import { bindOperation, type PlanAddresses, type RunAddresses } from './steps.ts
 type Convolution = OperationOf<'conv'> | OperationOf<'conv-filter-gradient'>
 
 /**
- * An operation with its own memory. The ids of its regions and the offsets of its parameters are
- * replaced by offsets into `values`.
+ * A convolution for a helper thread, with its own memory. The ids of its regions (input and output
+ * tensors) and the offsets of its parameters are replaced by offsets into `values`.
  */
 export interface LayerJob {
   operation: Convolution
   /** first the inputs, then room for the results */
   values: Float32Array<ArrayBuffer>
+  /** The number of floats at the start of `values` that are inputs. */
   inputCount: number
 }
 
@@ -119,11 +121,14 @@ export class SharedLayers {
     const threadCount = Math.min(shape.batch, helpers.length + 1)
     const findFirstImage = (thread: number) => Math.floor((shape.batch * thread) / threadCount)
     const pendingJobs = helpers.slice(0, threadCount - 1).map((helper, i) => {
-      const [first, batch] = [findFirstImage(i + 1), findFirstImage(i + 2) - findFirstImage(i + 1)]
+      const [firstImage, batch] = [
+        findFirstImage(i + 1),
+        findFirstImage(i + 2) - findFirstImage(i + 1),
+      ]
       const [input, output] = [x, y].map((region) => {
         const floatsPerImage = region.size / shape.batch
         return {
-          address: layout.addressOf(region) + 4 * first * floatsPerImage,
+          address: layout.addressOf(region) + 4 * firstImage * floatsPerImage,
           size: batch * floatsPerImage,
         }
       })
@@ -189,29 +194,34 @@ export class SharedLayers {
       values.set(this.heap.floats(address, size), offset)
       offset += size
     }
-    const answer = await helper.computeLayer({ operation, values, inputCount: offset })
-    if (!answer) return false
+    const returnedValues = await helper.computeLayer({ operation, values, inputCount: offset })
+    if (!returnedValues) return false
     for (const { address, size } of outputs) {
-      this.heap.floats(address, size).set(answer.subarray(offset, offset + size))
+      this.heap.floats(address, size).set(returnedValues.subarray(offset, offset + size))
       offset += size
     }
-    this.spareArrays.push(answer)
+    this.spareArrays.push(returnedValues)
     return true
   }
 }
 
 /** Runs in a helper: fills in the results of a job. */
 export function computeLayer({ operation, values, inputCount }: LayerJob, heap: Heap): void {
-  let start = 0
+  let valuesAddress = 0
   const step = bindOperation(operation, heap.kernels, {
-    addressOf: ({ id }) => start + 4 * id,
+    addressOf: ({ id }) => valuesAddress + 4 * id,
   } as PlanAddresses)
   const alignedLength = Math.ceil(values.length / 4) * 4
-  start = heap.allocate(alignedLength + (step.scratch ?? 0))
-  heap.floats(start, inputCount).set(values.subarray(0, inputCount))
-  step.run({ parameters: start, gradient: start, state: 0, scratch: start + 4 * alignedLength })
-  values.set(heap.floats(start + 4 * inputCount, values.length - inputCount), inputCount)
-  heap.release(start)
+  valuesAddress = heap.allocate(alignedLength + (step.scratch ?? 0))
+  heap.floats(valuesAddress, inputCount).set(values.subarray(0, inputCount))
+  step.run({
+    parameters: valuesAddress,
+    gradient: valuesAddress,
+    state: 0,
+    scratch: valuesAddress + 4 * alignedLength,
+  })
+  values.set(heap.floats(valuesAddress + 4 * inputCount, values.length - inputCount), inputCount)
+  heap.release(valuesAddress)
 }
 
 const sumSizes = (ranges: HeapRange[]): number => ranges.reduce((sum, { size }) => sum + size, 0)

@@ -34,6 +34,7 @@ export interface PlanAddresses {
   pixels: number
   crops: number
   seeds: number
+  /** The normalized value of each byte of `pixels`, for each channel. */
   table: number
   /** The frozen weights of a pretrained model. */
   base?: number
@@ -159,7 +160,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     ),
 
   // The kernels see the whole batch as one image, and each channel as a group.
-  'batch-norm'({ from, update, mean, variance, ...norm }, kernels, layout) {
+  'batch-norm'({ from, update: statisticsMomentum, mean, variance, ...norm }, kernels, layout) {
     const { shape, epsilon, statistics } = norm
     const { channels } = shape
     const count = shape.batch * shape.positions
@@ -186,7 +187,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
             epsilon,
           )
         normalize.run(addresses)
-        if (update)
+        if (statisticsMomentum)
           kernels.moveRunning(
             layout.addressOf(statistics),
             means,
@@ -194,7 +195,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
             channels,
             count,
             epsilon,
-            update,
+            statisticsMomentum,
           )
       },
     }
@@ -229,18 +230,19 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     }),
 
   'tied-gradient': (
-    { parameter: { offset, size }, savedGradient, adds },
+    { parameter: { offset, size }, savedGradient, adds: addsSavedGradient },
     kernels,
     { addressOf },
   ) => ({
     run({ gradient }) {
       const gradientAddress = gradient + 4 * offset
-      // Saving is done by adding the gradient to zeros.
-      if (!adds) kernels.fillWith(addressOf(savedGradient), 0, size)
+      // A tied parameter gets a gradient from each of its uses. This operation either saves the
+      // gradient so far, by adding it to zeros, or adds the saved one back.
+      if (!addsSavedGradient) kernels.fillWith(addressOf(savedGradient), 0, size)
       kernels.add(
         gradientAddress,
         addressOf(savedGradient),
-        adds ? gradientAddress : addressOf(savedGradient),
+        addsSavedGradient ? gradientAddress : addressOf(savedGradient),
         size,
       )
     },
@@ -314,6 +316,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
       kernels.broadcast(
         kind === 'multiply',
         addressOf(a),
+        /** `b` is a region, which has an id, or a parameter. */
         'id' in b ? addressOf(b) : parameters + 4 * b.offset,
         addressOf(y),
         batch,
@@ -340,7 +343,10 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     const unitAxis = { count: 1, from: 0, to: 0 }
     const axes = [unitAxis, unitAxis, ...mergeBoxAxes(box)]
     const [a, b, c] = axes.splice(-3)
-    /** The kernel takes the three innermost axes, and this goes through the others. */
+    /**
+     * The kernel copies the three innermost axes (a, b and c), and this function recurses over the
+     * others.
+     */
     function copyFrom(axis: number, from: number, to: number): void {
       if (axis === axes.length)
         kernels.copyBox(
@@ -629,18 +635,26 @@ export function bindOperation(
   kernels: Kernels,
   layout: PlanAddresses,
 ): BoundOperation {
-  const bound = (binders[operation.op] as Binder<Operation['op']>)(operation, kernels, layout)
+  const boundOperation = (binders[operation.op] as Binder<Operation['op']>)(
+    operation,
+    kernels,
+    layout,
+  )
   // Frozen and folded parameters are in their own vectors, whose address replaces that of the
   // parameters.
   const source = getParameterSource(operation)
   const parameters = source !== 'parameters' && layout[source]
   return parameters
-    ? { ...bound, run: (addresses) => bound.run({ ...addresses, parameters }) }
-    : bound
+    ? { ...boundOperation, run: (addresses) => boundOperation.run({ ...addresses, parameters }) }
+    : boundOperation
 }
 
-const locateFoldTensors = (vector: number, { filter, scale, bias }: Fold) =>
-  [vector + 4 * filter.offset, vector + 4 * scale.offset, vector + 4 * bias.offset] as const
+const locateFoldTensors = (vectorAddress: number, { filter, scale, bias }: Fold) =>
+  [
+    vectorAddress + 4 * filter.offset,
+    vectorAddress + 4 * scale.offset,
+    vectorAddress + 4 * bias.offset,
+  ] as const
 
 /**
  * Binds a kernel that folds BatchNorm into a convolution, or its gradient. It gets each channel's
@@ -680,16 +694,27 @@ function bindFold(
   }
 }
 
-/** @param extent batch, positions and groups as the kernels should see them */
+/** @param kernelShape batch, positions and groups as the kernels should see them */
 function bindNormalization(
   norm: Norm,
-  extent: number[],
+  kernelShape: number[],
   kernels: Kernels,
   { addressOf }: PlanAddresses,
   measuresStatistics = true,
 ): BoundOperation {
-  const { shape, epsilon, scale, bias, relu, evo = false, x, residual, y, statistics } = norm
-  const [batch, positions, groups] = extent
+  const {
+    shape,
+    epsilon,
+    scale,
+    bias,
+    relu,
+    evo: isEvoNorm = false,
+    x,
+    residual,
+    y,
+    statistics,
+  } = norm
+  const [batch, positions, groups] = kernelShape
   const { channels } = shape
   return {
     scratch: kernels.normScratch(channels),
@@ -709,7 +734,7 @@ function bindNormalization(
         parameters + 4 * scale.offset,
         parameters + 4 * bias.offset,
       ]
-      const epilogue = [residual ? addressOf(residual) : 0, relu, evo, addressOf(y)] as const
+      const epilogue = [residual ? addressOf(residual) : 0, relu, isEvoNorm, addressOf(y)] as const
       kernels.normApply(
         addressOf(x),
         addressOf(statistics),
@@ -728,13 +753,13 @@ function bindNormalization(
 
 function bindNormalizationGradient(
   norm: Norm & { dy: Region; dz: Region; dx: Region },
-  extent: number[],
+  kernelShape: number[],
   kernels: Kernels,
   { addressOf }: PlanAddresses,
-  isFrozen = false,
+  usesRunningStatistics = false,
 ): BoundOperation {
-  const { shape, scale, bias, relu, evo = false, x, y, dy, dz, dx, statistics } = norm
-  const [batch, positions, groups] = extent
+  const { shape, scale, bias, relu, evo: isEvoNorm = false, x, y, dy, dz, dx, statistics } = norm
+  const [batch, positions, groups] = kernelShape
   const { channels } = shape
   return {
     scratch: kernels.normScratch(channels),
@@ -746,7 +771,7 @@ function bindNormalizationGradient(
         addressOf(statistics),
         parameters + 4 * scale.offset,
         relu,
-        evo,
+        isEvoNorm,
         addressOf(dz),
         addressOf(dx),
       ] as const
@@ -759,7 +784,7 @@ function bindNormalizationGradient(
         channels,
         groups,
         scratch,
-        isFrozen,
+        usesRunningStatistics,
       )
     },
   }

@@ -3,7 +3,7 @@
  * memory, where SIMD kernels work on them.
  */
 
-import { CODE_GROUP_SIZE, codesStart, countValueBytes, isCoded } from '../../base/codes.ts'
+import { CODE_GROUP_SIZE, countValueBytes, getCodesOffset, isCoded } from '../../base/codes.ts'
 import {
   type CodedMessage,
   forEachValue,
@@ -76,7 +76,7 @@ export class SimdVector implements Vector {
   async codes(bits: QuantizedBits): Promise<Uint8Array> {
     const { heap, address, size } = this
     const out = heap.allocate(Math.ceil(countValueBytes(size + CODE_GROUP_SIZE, bits) / 4))
-    heap.kernels.quantize(address, size, bits, out, out + codesStart(size, bits))
+    heap.kernels.quantize(address, size, bits, out, out + getCodesOffset(size, bits))
     const codes = heap.bytes(out, countValueBytes(size, bits)).slice()
     heap.release(out)
     return codes
@@ -181,8 +181,8 @@ export class SimdVector implements Vector {
     scratch: number,
   ): void {
     const count = Math.min(CHUNK_SIZE, size - first)
-    const headers = codes.subarray(codesStart(first, bits), codesStart(first + count, bits))
-    const start = codesStart(size, bits) + (first * bits) / 8
+    const headers = codes.subarray(getCodesOffset(first, bits), getCodesOffset(first + count, bits))
+    const start = getCodesOffset(size, bits) + (first * bits) / 8
     const heapCodes = this.heap.bytes(scratch, countValueBytes(count, bits))
     heapCodes.set(headers)
     heapCodes.set(codes.subarray(start, start + heapCodes.length - headers.length), headers.length)

@@ -32,7 +32,7 @@ export function groupNorm(
     save([normalized, invStd, scale])
     const gradFunc = (dy: tf.Tensor, saved: tf.Tensor[]) => {
       const [normalized, invStd, scale] = saved as [tf.Tensor4D, tf.Tensor4D, tf.Tensor1D]
-      const [count, height, width] = normalized.shape
+      const [batchSize, height, width] = normalized.shape
       const product = tf.mul(dy, normalized) as tf.Tensor4D
       const meanDy = spatialMean(dy as tf.Tensor4D)
       const meanProduct = spatialMean(product)
@@ -45,8 +45,8 @@ export function groupNorm(
         tf.mul(dy, tf.mul(scale, invStd)),
         tf.mul(invStd, tf.add(groupMeanDy, tf.mul(normalized, groupMeanProduct))),
       )
-      const dScale = tf.mul(tf.sum(meanProduct.reshape([count, -1]), 0), positions)
-      const dBias = tf.mul(tf.sum(meanDy.reshape([count, -1]), 0), positions)
+      const dScale = tf.mul(tf.sum(meanProduct.reshape([batchSize, -1]), 0), positions)
+      const dBias = tf.mul(tf.sum(meanDy.reshape([batchSize, -1]), 0), positions)
       return [dx, dScale, dBias]
     }
     return { value: tf.add(tf.mul(normalized, scale), bias) as tf.Tensor4D, gradFunc }
@@ -65,8 +65,8 @@ export function evoNorm(
   groups: number,
   epsilon: number,
 ): tf.Tensor4D {
-  const [count, height, width, channels] = x.shape
-  const grouped = x.reshape([count, height * width, groups, channels / groups])
+  const [batchSize, height, width, channels] = x.shape
+  const grouped = x.reshape([batchSize, height * width, groups, channels / groups])
   const averageOverGroup = (values: tf.Tensor) => tf.mean(tf.mean(values, 3, true), 1, true)
   const variance = averageOverGroup(tf.square(tf.sub(grouped, averageOverGroup(grouped))))
   const hardswish = tf.mul(grouped, tf.clipByValue(tf.add(tf.div(grouped, 6), 0.5), 0, 1))
@@ -78,9 +78,9 @@ export function evoNorm(
 
 /** Replaces every channel by the mean of its group: [N, 1, 1, C] -> [N, 1, 1, C]. */
 function averageWithinGroups(x: tf.Tensor, groups: number): tf.Tensor4D {
-  const [count, , , channels] = x.shape as [number, number, number, number]
-  const mean = tf.mean(x.reshape([count, groups, channels / groups]), 2, true)
-  return tf.tile(mean, [1, 1, channels / groups]).reshape([count, 1, 1, channels])
+  const [batchSize, , , channels] = x.shape as [number, number, number, number]
+  const mean = tf.mean(x.reshape([batchSize, groups, channels / groups]), 2, true)
+  return tf.tile(mean, [1, 1, channels / groups]).reshape([batchSize, 1, 1, channels])
 }
 
 /**

@@ -1,5 +1,7 @@
 /*
- * The `ModelRunner` of the TensorFlow.js backends.
+ * The `ModelRunner` of the TensorFlow.js backends. State is what a model keeps beside its
+ * parameters, such as BatchNorm's running statistics. `model.base` has the frozen weights of a
+ * pretrained model.
  */
 
 import * as tf from '@tensorflow/tfjs'
@@ -22,7 +24,7 @@ import { createTfjsVectorSpace, TfjsVector } from './vector.ts'
 export function createTfjsRunner(model: Model): ModelRunner {
   const state = model.stateSize > 0 ? new TfjsVector(model.stateSize) : null
   state?.write(initialState(model))
-  const base = model.base && acquireBaseTensors(model.base)
+  const frozenWeights = model.base && acquireBaseTensors(model.base)
   const space = createTfjsVectorSpace(model.size)
   const partwiseGradient = new PartwiseGradient(
     { model, space, state },
@@ -37,7 +39,7 @@ export function createTfjsRunner(model: Model): ModelRunner {
     mode: Mode,
     replaceState: LayerContext['replaceState'] = () => {},
   ) =>
-    runForward(model, [...parameters, ...(base?.copy ?? [])], batch, {
+    runForward(model, [...parameters, ...(frozenWeights?.copy ?? [])], batch, {
       mode,
       seeds: batch.seeds,
       state: ({ offset, size }) => tf.slice((state as TfjsVector).tensor, offset, size),
@@ -131,7 +133,7 @@ export function createTfjsRunner(model: Model): ModelRunner {
     dispose() {
       for (const loss of losses) loss.dispose()
       partwiseGradient.dispose()
-      base?.release()
+      frozenWeights?.release()
       state?.dispose()
     },
   }
@@ -160,13 +162,15 @@ function runForward(
     ]),
   )
   const parameter: LayerContext['parameter'] = ({ name }) => tensorsByName.get(name) as tf.Tensor
-  const values: tf.Tensor[] = []
+  const nodeOutputs: tf.Tensor[] = []
   for (const node of model.nodes) {
-    const tensors =
-      node.layer.op === 'input' ? [toImageTensor(batch, model)] : node.inputs.map((i) => values[i])
-    values.push(applyLayer(node, tensors, { ...context, parameter }))
+    const inputTensors =
+      node.layer.op === 'input'
+        ? [toImageTensor(batch, model)]
+        : node.inputs.map((i) => nodeOutputs[i])
+    nodeOutputs.push(applyLayer(node, inputTensors, { ...context, parameter }))
   }
-  return values[values.length - 1]
+  return nodeOutputs[nodeOutputs.length - 1]
 }
 
 function toImageTensor(batch: Batch, model: Model): tf.Tensor4D {

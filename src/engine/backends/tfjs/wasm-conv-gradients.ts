@@ -5,7 +5,12 @@
 
 import * as tf from '@tensorflow/tfjs'
 
-type Filter = [kernelHeight: number, kernelWidth: number, inChannels: number, outChannels: number]
+type FilterShape = [
+  kernelHeight: number,
+  kernelWidth: number,
+  inChannels: number,
+  outChannels: number,
+]
 
 /**
  * Gives the wasm backend gradients of convolutions that are convolutions themselves, which run
@@ -19,9 +24,9 @@ export function registerConvGradients(): void {
     backendName: 'wasm',
     kernelFunc: ({ inputs, attrs }) => {
       const { strides, pad, filterShape } = attrs as unknown as {
-        strides: Sides
+        strides: Strides
         pad: Padding
-        filterShape: Filter
+        filterShape: FilterShape
       }
       return tf.tidy(() =>
         computeFilterGradient(
@@ -40,7 +45,7 @@ export function registerConvGradients(): void {
     backendName: 'wasm',
     kernelFunc: ({ inputs, attrs }) => {
       const { strides, pad, inputShape } = attrs as unknown as {
-        strides: Sides
+        strides: Strides
         pad: Padding
         inputShape: [number, number, number, number]
       }
@@ -57,9 +62,9 @@ export function registerConvGradients(): void {
   })
 }
 
-type Sides = [number, number] | number
+type Strides = [number, number] | number
 type Padding = number | 'valid'
-const toStride = (strides: Sides) => (typeof strides === 'number' ? strides : strides[0])
+const toStride = (strides: Strides) => (typeof strides === 'number' ? strides : strides[0])
 const toPadding = (pad: Padding) => (pad === 'valid' ? 0 : pad)
 
 /**
@@ -71,9 +76,12 @@ function computeFilterGradient(
   dy: tf.Tensor4D,
   stride: number,
   padding: number,
-  [kernelHeight, kernelWidth, inChannels, outChannels]: Filter,
+  [kernelHeight, kernelWidth, inChannels, outChannels]: FilterShape,
 ): tf.Tensor4D {
-  const images = tf.transpose(padSpace(x, padding, padding, padding, padding), [3, 1, 2, 0])
+  const images = tf.transpose(
+    padHeightAndWidth(x, padding, padding, padding, padding),
+    [3, 1, 2, 0],
+  )
   const filters = tf.transpose(dy, [1, 2, 0, 3])
   const gradient = tf.conv2d(images, filters, 1, 'valid', 'NHWC', stride)
   // If the padded size is not a multiple of the stride, the last rows and columns belong to no
@@ -106,33 +114,41 @@ function computeInputGradient(
   const left = kernelWidth - 1 - padding
   const bottom = height + kernelHeight - 1 - top - dilatedDy.shape[1]
   const right = width + kernelWidth - 1 - left - dilatedDy.shape[2]
-  return tf.conv2d(padSpace(dilatedDy, top, bottom, left, right), rotatedFilter, 1, 'valid')
+  return tf.conv2d(
+    padHeightAndWidth(dilatedDy, top, bottom, left, right),
+    rotatedFilter,
+    1,
+    'valid',
+  )
 }
 
 /** Inserts stride - 1 zeros between neighboring rows and columns. */
 function dilate(x: tf.Tensor4D, stride: number): tf.Tensor4D {
   if (stride === 1) return x
-  const [count, height, width, channels] = x.shape
-  const columns = tf.pad(x.reshape([count * height, width, channels]), [
+  const [batchSize, height, width, channels] = x.shape
+  const withZeroColumns = tf.pad(x.reshape([batchSize * height, width, channels]), [
     [0, 0],
     [0, 0],
     [0, (stride - 1) * channels],
   ])
-  const rows = tf.pad(columns.reshape([count, height, width * stride * channels]), [
-    [0, 0],
-    [0, 0],
-    [0, (stride - 1) * width * stride * channels],
-  ])
-  return rows
-    .reshape([count, height * stride, width * stride, channels])
+  const withZeroRows = tf.pad(
+    withZeroColumns.reshape([batchSize, height, width * stride * channels]),
+    [
+      [0, 0],
+      [0, 0],
+      [0, (stride - 1) * width * stride * channels],
+    ],
+  )
+  return withZeroRows
+    .reshape([batchSize, height * stride, width * stride, channels])
     .slice(
       [0, 0, 0, 0],
-      [count, (height - 1) * stride + 1, (width - 1) * stride + 1, channels],
+      [batchSize, (height - 1) * stride + 1, (width - 1) * stride + 1, channels],
     ) as tf.Tensor4D
 }
 
 /** Pads height and width with zeros. A negative number cuts rows or columns off. */
-function padSpace(
+function padHeightAndWidth(
   x: tf.Tensor4D,
   top: number,
   bottom: number,
@@ -141,22 +157,22 @@ function padSpace(
 ): tf.Tensor4D {
   const countCut = (amount: number) => Math.max(0, -amount)
   const countAdded = (amount: number) => Math.max(0, amount)
-  const [count, height, width, channels] = x.shape
-  const inner =
+  const [batchSize, height, width, channels] = x.shape
+  const cropped =
     Math.min(top, bottom, left, right) < 0
       ? tf.slice(
           x,
           [0, countCut(top), countCut(left), 0],
           [
-            count,
+            batchSize,
             height - countCut(top) - countCut(bottom),
             width - countCut(left) - countCut(right),
             channels,
           ],
         )
       : x
-  if (Math.max(top, bottom, left, right) <= 0) return inner
-  return tf.pad(inner, [
+  if (Math.max(top, bottom, left, right) <= 0) return cropped
+  return tf.pad(cropped, [
     [0, 0],
     [countAdded(top), countAdded(bottom)],
     [countAdded(left), countAdded(right)],

@@ -15,24 +15,31 @@ export function crop(
   paddingValue = 0,
 ): tf.Tensor {
   let y = x
-  for (const [k, count] of shape.entries()) {
-    const [size, innerSize] = [y.shape[k + 1], tf.util.sizeFromShape(y.shape.slice(k + 2))]
-    if (from[k] === 0 && step[k] === 1 && count === size) continue
-    const padding: [number, number] = [
-      Math.max(0, -from[k]),
-      Math.max(0, from[k] + count * step[k] - size),
+  for (const [axis, outputSize] of shape.entries()) {
+    const [inputSize, innerSize] = [
+      y.shape[axis + 1],
+      tf.util.sizeFromShape(y.shape.slice(axis + 2)),
     ]
-    const padded = tf.pad(y.reshape([-1, size, innerSize]), [[0, 0], padding, [0, 0]], paddingValue)
+    if (from[axis] === 0 && step[axis] === 1 && outputSize === inputSize) continue
+    const padding: [number, number] = [
+      Math.max(0, -from[axis]),
+      Math.max(0, from[axis] + outputSize * step[axis] - inputSize),
+    ]
+    const padded = tf.pad(
+      y.reshape([-1, inputSize, innerSize]),
+      [[0, 0], padding, [0, 0]],
+      paddingValue,
+    )
     // The axis is cut into blocks of `step` entries, and the first of each block is kept.
     const strideBlocks = padded
-      .slice([0, Math.max(0, from[k]), 0], [-1, count * step[k], -1])
-      .reshape([-1, step[k], innerSize])
-    y = strideBlocks.slice([0, 0, 0], [-1, 1, -1]).reshape(y.shape.with(k + 1, count))
+      .slice([0, Math.max(0, from[axis]), 0], [-1, outputSize * step[axis], -1])
+      .reshape([-1, step[axis], innerSize])
+    y = strideBlocks.slice([0, 0, 0], [-1, 1, -1]).reshape(y.shape.with(axis + 1, outputSize))
   }
   return y
 }
 
-/** Returns, for each tap of a window, the image of the pixels that it reads. */
+/** Returns, for each tap (position in the window), the image of the pixels that it reads. */
 function listTapImages(
   x: tf.Tensor,
   { kernel, stride, pad }: SlidingWindow,
@@ -47,17 +54,17 @@ function listTapImages(
 
 const areAllEqual = (sides: number[]) => new Set(sides).size === 1
 
-/** @param shape of the result for one example */
+/** @param outputShape the shape of the result for one example */
 export function conv(
   x: tf.Tensor4D,
   weight: tf.Tensor4D,
   layer: Extract<Layer, { op: 'conv' }>,
-  shape: number[],
+  outputShape: number[],
 ): tf.Tensor {
   const { groups, stride, pad } = layer
   if (groups === 1 && areAllEqual(stride) && areAllEqual(pad))
     return tf.conv2d(x, weight, stride[0], pad[0])
-  const taps = listTapImages(x, layer, shape)
+  const taps = listTapImages(x, layer, outputShape)
   const [, , inChannels, outChannels] = weight.shape
   const patches = tf
     .stack(taps)
@@ -65,25 +72,25 @@ export function conv(
     .transpose([2, 1, 0, 3])
   const filters = weight.reshape([-1, groups, outChannels / groups]).transpose([1, 0, 2])
   const products = tf.matMul(patches.reshape([groups, -1, taps.length * inChannels]), filters)
-  return products.transpose([1, 0, 2]).reshape([-1, ...shape])
+  return products.transpose([1, 0, 2]).reshape([-1, ...outputShape])
 }
 
-/** far below all activations, and finite, which WGSL requires */
+/** The padding of max pooling. It is far below all activations, and finite, which WGSL requires. */
 const MAX_POOL_PADDING = -1e38
 
 export function pool(
   x: tf.Tensor4D,
   layer: Extract<Layer, { op: 'pool' }>,
-  shape: number[],
+  outputShape: number[],
 ): tf.Tensor {
   const { kind, kernel, stride, pad, countsPadding } = layer
   if (kind === 'max' && areAllEqual([...kernel, ...stride]) && areAllEqual([0, ...pad]))
     return tf.maxPool(x, kernel, stride, 'valid')
   // Of two equal values, the first gets the gradient.
   if (kind === 'max')
-    return listTapImages(x, layer, shape, MAX_POOL_PADDING).reduce((a, b) => tf.maximum(a, b))
+    return listTapImages(x, layer, outputShape, MAX_POOL_PADDING).reduce((a, b) => tf.maximum(a, b))
   const sumWindows = (images: tf.Tensor) =>
-    listTapImages(images, layer, shape).reduce((a, b) => tf.add(a, b))
+    listTapImages(images, layer, outputShape).reduce((a, b) => tf.add(a, b))
   return tf.div(
     sumWindows(x),
     countsPadding ? kernel[0] * kernel[1] : sumWindows(tf.ones([1, x.shape[1], x.shape[2], 1])),

@@ -1,6 +1,7 @@
 /*
- * The compiled engine on WebGPU. One device serves backends with different variants of the kernels,
- * which share its shaders and self-tests.
+ * The WebGPU backend, which runs our own WGSL kernels. One device serves backends with different
+ * variants of the kernels, which share its shaders and self-tests. A self-test checks that the
+ * device computes a plan (a model's list of operations) correctly.
  */
 
 import { getErrorMessage, LabError } from '../../base/errors.ts'
@@ -25,18 +26,18 @@ import { findVectorFault } from './vectors/self-test.ts'
 import { GpuVector } from './vectors/vector.ts'
 
 /**
- * Starts the engine with untuned kernels, as `wgsl` or `wgsl-f16`.
+ * Starts the backend with untuned kernels, as `wgsl` or `wgsl-f16`.
  * @throws LabError `backend` if there is no device
  */
 export async function openWgslBackend(choice: BackendChoice): Promise<Backend> {
   const gpu = await Gpu.open(choice)
-  let reopened: Promise<Backend> | null = null
+  let reopenedBackend: Promise<Backend> | null = null
   return {
     ...gpu.createBackend(choice, getDefaultVariants(choice)),
     reopen() {
       gpu.close()
-      reopened ??= openWgslBackend(choice)
-      return reopened
+      reopenedBackend ??= openWgslBackend(choice)
+      return reopenedBackend
     },
   }
 }
@@ -116,7 +117,7 @@ export class Gpu {
   createRunnerParts(kernels: KernelVariants, tuningResults?: Partial<SelfTest>): WgslRunnerParts {
     const { commands, pipelines, vectors } = this
     const tiles = getTiles(kernels, readDeviceLimits(commands.device))
-    const plans = new PlanCache(async (plan: NetworkPlan, networks) => {
+    const plans = new PlanCache(async (plan: NetworkPlan, networkCount) => {
       const lossScale = this.name === 'wgsl-f16' ? markFloat16Regions(plan.operations) : 1
       // The logits stay float32, because the host reads them. In a plan without a loss, nothing
       // else ensures that.
@@ -124,7 +125,7 @@ export class Gpu {
       const compiled = await compileForGpu(plan, commands, pipelines, {
         tiles,
         lossScale,
-        networks,
+        networks: networkCount,
       })
       return { ...compiled, steps: new StepBatcher(commands, compiled) }
     })
@@ -139,11 +140,11 @@ export class Gpu {
    * Returns all shader code of a training step. Autotuning skips variants for which it is the same.
    */
   generateStepCode(model: Model, batch: number, kernels: KernelVariants): string {
-    const { work } = generateKernels(
+    const { work: kernelCalls } = generateKernels(
       compilePlan(model, batch, 'gradient').operations,
       getTiles(kernels, readDeviceLimits(this.commands.device)),
     )
-    return work.map(({ kernel }) => generateShader(kernel)).join()
+    return kernelCalls.map(({ kernel }) => generateShader(kernel)).join()
   }
 
   /**
@@ -155,7 +156,8 @@ export class Gpu {
   }
 
   /**
-   * @throws LabError `backend` if a kernel for vectors is wrong, which no variant of the others can
+   * Runs the self-test of the vector kernels, once.
+   * @throws LabError `backend` if one of them is wrong, which no variant of the model's kernels can
    * mend
    */
   async verifyVectors(): Promise<void> {
@@ -166,10 +168,10 @@ export class Gpu {
 
   private async verify(testedPlan: TestedPlan): Promise<SelfTest> {
     await this.verifyVectors()
-    const { plan, networks, dispatches } = testedPlan.compiled
+    const { plan, networks: networkCount, dispatches } = testedPlan.compiled
     for (const { pipeline } of dispatches)
       if (!this.pipelineIds.has(pipeline)) this.pipelineIds.set(pipeline, this.pipelineIds.size)
-    const key = `${networks} ${dispatches.map(({ pipeline }) => this.pipelineIds.get(pipeline))}`
+    const key = `${networkCount} ${dispatches.map(({ pipeline }) => this.pipelineIds.get(pipeline))}`
     const tests = this.selfTests.get(plan.model) ?? new Map<string, Promise<SelfTest | string>>()
     const test =
       tests.get(key) ?? this.enforceDeadline(runSelfTest(this.name, this.vectors, testedPlan))

@@ -19,7 +19,7 @@ export interface Shader {
   hasDynamicOffset?: boolean
 }
 
-/** Compute pipelines by their shader. Each shader is compiled once. */
+/** A cache of compute pipelines, so that each shader is compiled once. */
 export class Pipelines {
   private readonly byCode = new Map<string, Promise<Pipeline>>()
   private readonly layouts = new Map<string, GPUBindGroupLayout>()

@@ -37,7 +37,7 @@ export function convertPickleToBinary(
   const matrix = parsePickledArray(getField('data'))
   if (!matrix?.bytes || matrix.shape.length !== 2)
     return fail('"data" is not a NumPy array with two axes, or is damaged')
-  const { shape, type, bytes: pixels, isFortran } = matrix
+  const { shape, type, bytes: pixels, isFortran: isColumnMajor } = matrix
   const [rowCount, columnCount] = shape
   if (type !== 'u1' || columnCount !== imageBytes || pixels.length !== rowCount * imageBytes)
     fail(
@@ -65,7 +65,7 @@ export function convertPickleToBinary(
   }
   for (let row = 0; row < rowCount; row++) {
     const start = row * recordBytes + format.labelBytes
-    if (isFortran)
+    if (isColumnMajor)
       for (let column = 0; column < imageBytes; column++)
         bytes[start + column] = pixels[column * rowCount + row]
     else bytes.set(pixels.subarray(row * imageBytes, (row + 1) * imageBytes), start)

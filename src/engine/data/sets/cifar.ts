@@ -24,11 +24,13 @@ export const cifarFileFormat: FileFormat<CifarFormat> = {
     recognizeCifarFile(files[0].name)
       ? readSeparateFiles(cifarFileFormat, dataset, files)
       : readCifarArchive(dataset, files[0], options),
-  readRecords: (dataset, { train, test }, partial) => ({
+  readRecords: (dataset, { train, test }, isPartialDataset) => ({
     train: train.map((file) =>
-      readCifarRecords(dataset, file, partial ? null : dataset.recordsPerTrainFile),
+      readCifarRecords(dataset, file, isPartialDataset ? null : dataset.recordsPerTrainFile),
     ),
-    test: test.map((file) => readCifarRecords(dataset, file, partial ? null : dataset.testRecords)),
+    test: test.map((file) =>
+      readCifarRecords(dataset, file, isPartialDataset ? null : dataset.testRecords),
+    ),
   }),
   findOfficialName(file) {
     const dataset = recognizeCifarFile(file)
@@ -39,8 +41,8 @@ export const cifarFileFormat: FileFormat<CifarFormat> = {
     const fileName = getBaseName(file.name)
     if (cifarFileFormat.findOfficialName(fileName)) return false
     const hasOtherFormat = /\.(?:zip|mat)$|idx\d-ubyte/i.test(fileName)
-    const nameByArchive = /100/.test(fileName) ? 'cifar100' : 'cifar10'
-    return hasOtherFormat || nameByArchive !== name
+    const datasetNameInFileName = /100/.test(fileName) ? 'cifar100' : 'cifar10'
+    return hasOtherFormat || datasetNameInFileName !== name
   },
   describeExpectedFiles: ({ archive, folders, trainFiles, python }) =>
     `${archive.fileName}, a folder ${folders[0]} or ${folders[0]}-part, or ${trainFiles[0]} in it; or the Python version, ${python.archive.fileName} or a folder ${python.folder}`,

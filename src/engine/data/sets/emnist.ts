@@ -124,6 +124,7 @@ function describeEmnistSet(
     ],
     imageCounts,
     isTransposed: true,
+    /** The MATLAB file, which names the owner (writer) of each image. */
     ownersFile: `emnist-${setName}.mat`,
     folders: ['emnist', 'gzip', 'EMNIST/raw'],
     archive: emnistArchive,
@@ -145,12 +146,12 @@ export const emnistFileFormat: FileFormat<IdxFormat> = {
     emnistFileFormat.findOfficialName(files[0].name)
       ? readSeparateFiles(emnistFileFormat, dataset, files)
       : unpackEmnist(dataset, files[0].name, files[0]),
-  readRecords(dataset, { train, test }, partial) {
+  readRecords(dataset, { train, test }, isPartialDataset) {
     // A single file is the MATLAB file, which has images and labels of both splits.
     const readRecords = train.length === 1 ? readMatRecordsFromFiles : readIdxRecords
     return {
-      train: [readRecords(dataset, 'train', train, partial)],
-      test: [readRecords(dataset, 'test', test, partial)],
+      train: [readRecords(dataset, 'train', train, isPartialDataset)],
+      test: [readRecords(dataset, 'test', test, isPartialDataset)],
     }
   },
   findOfficialName: (file) => findOfficialIdxName(emnistFormats, file),
@@ -159,8 +160,8 @@ export const emnistFileFormat: FileFormat<IdxFormat> = {
   describeExpectedFiles: (dataset) => `${describeIdxFiles(dataset)}, or ${emnistArchive.fileName}`,
 }
 
-const readMatRecordsFromFiles: typeof readIdxRecords = (dataset, split, [file], partial) =>
-  readMatRecords(dataset, split, file, partial)
+const readMatRecordsFromFiles: typeof readIdxRecords = (dataset, split, [file], isPartialDataset) =>
+  readMatRecords(dataset, split, file, isPartialDataset)
 
 /**
  * Recognizes a file with whole data sets of EMNIST: a MATLAB file by its name, and the ZIP file by
@@ -169,7 +170,7 @@ const readMatRecordsFromFiles: typeof readIdxRecords = (dataset, split, [file], 
  */
 function recognizeEmnistArchive(
   fileName: string,
-  bytes: number,
+  fileBytes: number,
   preferredName?: string,
 ): IdxFormat | undefined {
   const formats = Object.values(emnistFormats)
@@ -177,7 +178,7 @@ function recognizeEmnistArchive(
   const matName = /^(.*?)(?: ?\(\d+\))?\.mat$/i.exec(fileName)?.[1]
   if (matName) return formats.find(({ name }) => name === matName.toLowerCase())
   const isZip =
-    bytes === emnistArchive.bytes || /^(?:.*emnist.*|gzip.*|matlab.*)\.zip$/i.test(fileName)
+    fileBytes === emnistArchive.bytes || /^(?:.*emnist.*|gzip.*|matlab.*)\.zip$/i.test(fileName)
   return isZip
     ? (formats.find(({ name }) => name === preferredName) ?? emnistFormats[emnistNames[0]])
     : undefined
@@ -224,6 +225,6 @@ export async function unpackEmnist(
 }
 
 async function readMatFile(name: string, bytes: Uint8Array): Promise<OfficialFiles> {
-  const dataset = await unpackMat({ name, bytes })
-  return { train: [dataset], test: [dataset] }
+  const unpackedFile = await unpackMat({ name, bytes })
+  return { train: [unpackedFile], test: [unpackedFile] }
 }

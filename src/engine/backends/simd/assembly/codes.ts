@@ -43,7 +43,7 @@ export function quantize(v: usize, count: i32, bits: i32, headers: usize, codes:
   }
 }
 
-/** Math.round(x / scale * steps) for the first two floats. */
+/** Returns Math.round(x / scale * steps) for the first two floats x of `values`. */
 function roundTwoCodes(values: v128, scale: v128, steps: v128): v128 {
   const exact = f64x2.mul(f64x2.div(f64x2.promote_low_f32x4(values), scale), steps)
   const above = f64x2.ceil(exact)
@@ -73,7 +73,7 @@ function roundUniformly(values: usize, bits: i32, header: usize, codes: usize): 
   }
 }
 
-/** Puts a zero before each of four bits. */
+/** Spreads four bits over a byte: abcd becomes 0a0b0c0d. */
 function interleaveZeros(lanes: i32): i32 {
   const pairs = (lanes | (lanes << 2)) & 0x33
   return (pairs | (pairs << 1)) & 0x55
@@ -86,7 +86,10 @@ function sumMagnitudes(values: usize, positionMask: u64): f64 {
   return sum
 }
 
-/** One bit for each magnitude above the threshold. */
+/**
+ * Returns a mask with a bit for each value of a group, which is set if its magnitude is above the
+ * threshold.
+ */
 function maskAbove(values: usize, threshold: f64): u64 {
   // Comparing with the largest float32 that is not above the threshold gives the same answers.
   const nearestFloat = <f32>threshold
@@ -123,7 +126,7 @@ function roundToLevels(values: usize, size: i32, bits: i32, header: usize, codes
 
 /** Decodes `count` values into v. It may write up to three floats beyond them. */
 export function dequantize(v: usize, count: i32, bits: i32, headers: usize, codes: usize): void {
-  // These move each of four codes to the top of its lane.
+  // Multiplying by these powers of two moves each of four codes to the top of its lane.
   const shifts = i32x4(1 << (32 - bits), 1 << (32 - 2 * bits), 1 << (32 - 3 * bits), 1 << (32 - 4 * bits))
   const steps: f64 = largestCode(bits)
   for (let first = 0; first < count; first += GROUP_SIZE) {

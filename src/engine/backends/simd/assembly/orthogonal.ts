@@ -7,7 +7,10 @@ import { keepFirstLanes } from './lanes'
 import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from './matmul'
 import { addScaled, scale } from './vector'
 
-/** A tall matrix is read in blocks of rows that stay in the cache. Only with whole panels do the sums keep their order. */
+/**
+ * A tall matrix is read in blocks of rows that stay in the cache. That needs whole panels of 16
+ * columns, because otherwise the order of the sums would change.
+ */
 function rowsPerBlock(rows: i32, columns: i32): i32 {
   return rows > columns && columns % 16 === 0 ? min(rows, 128) : rows
 }
@@ -18,7 +21,10 @@ export function orthogonalScratch(rows: i32, columns: i32): i32 {
   return 4 * packedSize(n, n) + 2 * packedSize((max(n, rowsPerBlock(rows, columns)) + 15) & ~15, columns)
 }
 
-/** Finds blocks to skip. Filter positions that see only padding have no gradient: on small images, more than half of ResNet-18's weights. */
+/**
+ * Whether a block is all zeros, and so can be skipped. Filter positions that see only padding have
+ * no gradient: on small images, more than half of ResNet-18's weights.
+ */
 function isZero(x: usize, size: i32): bool {
   for (let i = 0; i < size; i += 4) if (v128.any_true(keepFirstLanes(f32x4.abs(v128.load(x + 4 * i)), size - i))) return false
   return true
@@ -70,12 +76,15 @@ function normalize(x: usize, size: i32): bool {
     sums = f64x2.add(sums, f64x2.add(f64x2.mul(lower, lower), f64x2.mul(upper, upper)))
   }
   const norm = sqrt(f64x2.extract_lane(sums, 0) + f64x2.extract_lane(sums, 1))
-  // In two steps, because the inverse of a tiny norm is beyond float32.
+  // x is scaled twice by the square root, because the inverse of a tiny norm is beyond float32.
   for (let half = 0; half < 2 && norm !== 0; half++) scale(x, <f32>sqrt(1 / norm), size)
   return norm !== 0
 }
 
-/** Replaces x [rows, columns] by `length` times its orthogonal form, with the coefficients a, b and c. */
+/**
+ * Replaces x [rows, columns] by its orthogonal form, times the factor `length`. Each iteration
+ * multiplies x by a I + b A + c A^2, where A is its Gram matrix.
+ */
 export function orthogonalize(
   x: usize,
   rows: i32,

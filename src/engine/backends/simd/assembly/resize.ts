@@ -7,8 +7,11 @@ function cubicWeight(distance: f32): f32 {
   return d <= 1 ? (1.25 * d - 2.25) * d * d + 1 : ((d - 5) * d + 8) * d * -0.75 + 3
 }
 
-/** Resizes `lines` lines from `inLength` to `outLength` values, and applies a factor and an offset. `xLine` and `yLine` are the floats
- * between lines, and `xValue` and `yValue` those between the values of a line. */
+/**
+ * Resizes `lines` lines from `inLength` to `outLength` values, and applies a factor and an offset.
+ * `xLine` and `yLine` are the strides between lines, and `xValue` and `yValue` the strides between
+ * the values of a line, all in floats.
+ */
 function resizeLines(
   x: usize,
   xLine: i32,

@@ -8,7 +8,7 @@
 
 import { multiplyAdd } from './lanes'
 
-/** Computes `count` tiles c [4, 16] = a b (+ addend). The results of a tile fit into eight registers of 256 bits. */
+/** Computes `count` tiles c [4, 16] = a b (+ addend), one below the other. The results of a tile fit into eight registers of 256 bits. */
 export function multiplyRowQuads(
   count: i32,
   a: usize,

@@ -1,7 +1,7 @@
 // Convolution with a 3x3 kernel and stride 1 by Lavin and Gray, "Fast Algorithms for Convolutional Neural Networks" (2016), F(4x4, 3x3). Outputs
 // are divided into tiles of 4x4, which need 6x6 inputs. In the transformed domain, a convolution is 36 matrix products, with 36 instead of 144
 // multiplications for each tile. `height` and `width` are those of the outputs. They and the numbers of channels must be multiples of 4. With a
-// border of 1, the inputs have the same size, and with a border of 0 they are 2 pixels higher and wider.
+// border (padding) of 1, the inputs have the same size, and with a border of 0 they are 2 pixels higher and wider.
 //
 // Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
 // array is absent if its address is 0.
@@ -22,10 +22,13 @@ import {
   transformOutputGradient,
 } from './winograd-tiles'
 
-/** number of values in a transformed tile */
+/** The number of values (points) in a transformed tile. */
 const POINTS: i32 = 36
 
-/** Returns the number of floats in the transformed tiles of a block. */
+/**
+ * Returns the number of floats in the transformed tiles of a block, which is the `TILE_BLOCK` tiles
+ * that are processed at a time.
+ */
 function blockSize(channels: i32): i32 {
   return POINTS * (TILE_BLOCK * channels + MATRIX_PADDING)
 }
@@ -149,7 +152,8 @@ export function winogradFilterGradient(
   const dTiles = tiles + ((<usize>blockSize(channels)) << 2)
   const packed = dTiles + ((<usize>blockSize(outChannels)) << 2)
   const strip = packed + ((<usize>int16Scratch(outChannels, TILE_BLOCK)) << 2)
-  // The second row of A is all ones, so point (1, 1) of a transformed tile is the sum of its gradients.
+  // The second row of Winograd's output transform A is all ones, so point (1, 1) of a transformed
+  // tile, which has index 7, is the sum of the tile's gradients.
   const tileSums = dTiles + ((<usize>(7 * (TILE_BLOCK * outChannels + MATRIX_PADDING))) << 2)
   if (biasGradient) memory.fill(biasGradient, 0, (<usize>outChannels) << 2)
   memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)

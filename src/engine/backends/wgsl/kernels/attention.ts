@@ -30,7 +30,7 @@ export function attention(operation: OperationOf<'attention'>, maxBlockSize: num
     productFlops,
     keysEnd,
     unlessMasked,
-  } = describeBlocks(operation, maxBlockSize)
+  } = buildSharedKernelParts(operation, maxBlockSize)
   return {
     name: 'attention',
     buffers: {
@@ -77,9 +77,15 @@ store_logSums((n * g.heads + head) * g.tokens + first + ${t}, top${t} + log(sum$
 }
 
 /**
- * With weights P and D_i = dO_i O_i: dS_ij = P_ij (dO_i v_j - D_i); dq_i = temperature sum_j dS_ij
- * k_j; dk_j = temperature sum_i dS_ij q_i; dv_j = sum_i P_ij dO_i; dTemperature = sum dS_ij (q_i
- * k_j). P is computed again from the log sums.
+ * Returns the kernels of the backward pass. O is the output, S the scores, and P the attention
+ * weights, which are computed again from `logSums`, the log-sum-exp of each query's scores.
+ *
+ * D_i = dO_i O_i
+ * dS_ij = P_ij (dO_i v_j - D_i)
+ * dq_i = temperature sum_j dS_ij k_j
+ * dk_j = temperature sum_i dS_ij q_i
+ * dv_j = sum_i P_ij dO_i
+ * dTemperature = sum dS_ij (q_i k_j)
  */
 export function attentionGradient(
   operation: OperationOf<'attention-gradient'>,
@@ -99,7 +105,7 @@ export function attentionGradient(
     keysEnd,
     queriesBegin,
     unlessMasked,
-  } = describeBlocks(operation, maxBlockSize)
+  } = buildSharedKernelParts(operation, maxBlockSize)
   const queryCount = batch * heads * tokens
   const queryKernel: Kernel = {
     name: 'attention query gradient',
@@ -215,20 +221,23 @@ store_gradient(g.temperature + i, sum);`,
   return [queryKernel, keyKernel, temperatureKernel]
 }
 
-/** Above this width, a single token fills the registers. */
+/** With larger heads, a single token fills the registers. */
 const MAX_BLOCKED_HEAD_SIZE = 32
 
 /**
  * Returns the common parts of the three kernels. Each thread computes a block of tokens for one
  * head of one image.
  */
-function describeBlocks({ shape, temperature, mask }: AttentionOperation, maxBlockSize: number) {
+function buildSharedKernelParts(
+  { shape, temperature, mask }: AttentionOperation,
+  maxBlockSize: number,
+) {
   const { batch, tokens, width, heads } = shape
   const headSize = width / heads
   const vectorWidth = chooseVectorWidth(headSize)
   const parts = headSize / vectorWidth
   const blockSize = findLargestDivisor(tokens, headSize <= MAX_BLOCKED_HEAD_SIZE ? maxBlockSize : 1)
-  const factor = temperature
+  const temperatureExpression = temperature
     ? 'load_parameters(g.temperature + head)'
     : `f32(${1 / Math.sqrt(headSize)})`
   return {
@@ -252,12 +261,12 @@ let first = i % blocks * ${blockSize};
 let head = i / blocks % g.heads;
 let n = i / blocks / g.heads;
 let part = head * ${parts};
-let temperature = ${factor};`,
+let temperature = ${temperatureExpression};`,
     dotProduct: (a: string, b: string) =>
       `(${Array.from({ length: parts }, (_, k) => (vectorWidth === 4 ? `dot(${a}_${k}, ${b}_${k})` : `${a}_${k} * ${b}_${k}`)).join(' + ')})`,
     /**
-     * where loops over the keys of a block of queries end, and loops over the queries of a block of
-     * keys begin
+     * `keysEnd` ends the loop over the keys for a block of queries, and `queriesBegin` begins the
+     * loop over the queries for a block of keys. The mask `later` is the causal mask.
      */
     keysEnd: mask === 'later' ? `first + ${blockSize}` : 'g.tokens',
     queriesBegin: mask === 'later' ? 'first' : '0',

@@ -16,14 +16,17 @@ import {
 } from './channel-norm.ts'
 
 /**
- * Computes the moments of channels over chunks, merges them to those of groups by Chan's formula,
- * which avoids cancellation, and normalizes.
+ * Computes the mean and variance of each channel in each chunk, merges them into those of each
+ * group by Chan's formula, which avoids cancellation, and normalizes.
  */
-export function groupNorm(operation: OperationOf<'group-norm'>, chunk: number): Kernel[] {
+export function groupNorm(
+  operation: OperationOf<'group-norm'>,
+  positionsPerChunk: number,
+): Kernel[] {
   const { shape, groups, epsilon, scale, statistics } = operation
   const { batch, positions, channels } = shape
   const perGroup = channels / groups
-  const chunking = divideIntoChunks(shape, chunk)
+  const chunking = divideIntoChunks(shape, positionsPerChunk)
   return [
     channelMoments(operation, chunking),
     {
@@ -68,18 +71,23 @@ for (var c = first; c < first + g.perGroup; c++) {
 }
 
 /**
- * With normalized = (x - mean) inverse, and for each group a = mean(scale dz) and b = mean(scale dz
- * normalized): dx = scale inverse dz - inverse (a + normalized b); dScale = sum dz normalized;
- * dBias = sum dz. EvoNorm subtracts no mean, so it has no a.
+ * Returns the kernels of the backward pass. dz is the gradient before the ReLU, `inverse` the
+ * inverse deviation, and normalized = (x - mean) inverse. For each group:
+ *
+ * a = mean(scale dz), b = mean(scale dz normalized)
+ * dx = scale inverse dz - inverse (a + normalized b)
+ * dScale = sum dz normalized, dBias = sum dz
+ *
+ * EvoNorm subtracts no mean, so it has no a.
  */
 export function groupNormGradient(
   operation: OperationOf<'group-norm-gradient'>,
-  chunk: number,
+  positionsPerChunk: number,
 ): Kernel[] {
   const { shape, groups, scale, bias, statistics } = operation
   const { batch, positions, channels } = shape
   const perGroup = channels / groups
-  const chunking = divideIntoChunks(shape, chunk)
+  const chunking = divideIntoChunks(shape, positionsPerChunk)
   return [
     channelProducts(operation, chunking, batch, groups),
     {

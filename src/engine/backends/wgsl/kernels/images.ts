@@ -8,9 +8,10 @@ import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, repeatLines } from '../kernel.ts'
 
 /**
- * Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has three integers for
- * each image (stored-images.ts): a row shift, a column shift, and flags. Flag 1 mirrors the image,
- * and flag 2 reflects it at the edges instead of padding it.
+ * Each thread creates one pixel. A word of `pixels` has four bytes, and `table` has the normalized
+ * value of each byte for each channel. `crops` has three integers for each image
+ * (stored-images.ts): a row shift, a column shift, and flags. Flag 1 mirrors the image, and flag 2
+ * reflects it at the edges instead of padding it.
  */
 export function images({
   shape: { batch, height, width, channels },
@@ -45,8 +46,8 @@ for (var c = 0; c < ${channels}; c++) {
 }
 
 /**
- * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower
- * right corner there, times the filters. Beyond the edge, pixels are the same as at the edge.
+ * Applies 2 x 2 whitening filters. Each thread computes four output channels of a pixel, from the 2
+ * x 2 patch whose lower right corner is that pixel. The image is padded by repeating its edge.
  */
 export function whiten({
   shape: { batch, height, width, channels },
@@ -54,7 +55,7 @@ export function whiten({
   x,
   y,
 }: OperationOf<'whiten'>): Kernel {
-  const vectors = y.size / (batch * height * width) / 4
+  const vectorsPerPixel = y.size / (batch * height * width) / 4
   return {
     name: 'whiten',
     buffers: {
@@ -63,10 +64,10 @@ export function whiten({
       y: { memory: y, type: 'vec4f', writes: true },
     },
     integers: { filters: filters.offset },
-    threads: batch * height * width * vectors,
+    threads: batch * height * width * vectorsPerPixel,
     loops: [4 * channels],
     body: `
-let pixel = i / ${vectors};
+let pixel = i / ${vectorsPerPixel};
 let column = pixel % ${width};
 let row = pixel / ${width} % ${height};
 let first = pixel - column - row * ${width};
@@ -74,7 +75,7 @@ var sum = vec4f();
 for (var square = 0; square < 4; square++) {
   let at = (first + max(0, row - 1 + square / 2) * ${width} + max(0, column - 1 + square % 2)) * ${channels};
   for (var c = 0; c < ${channels}; c++) {
-    let weight = g.filters + ((square * ${channels} + c) * ${vectors} + i % ${vectors}) * 4;
+    let weight = g.filters + ((square * ${channels} + c) * ${vectorsPerPixel} + i % ${vectorsPerPixel}) * 4;
     sum += load_x(at + c) * vec4f(load_filters(weight), load_filters(weight + 1), load_filters(weight + 2), load_filters(weight + 3));
   }
 }
@@ -82,7 +83,11 @@ store_y(i, sum);`,
   }
 }
 
-/** Each thread computes one pixel, by bicubic interpolation as in data/resize.ts. */
+/**
+ * Resizes images to `side` x `side` pixels. Each thread computes one pixel, by bicubic
+ * interpolation as in data/resize.ts, and then scales and shifts its three channels by `factors`
+ * and `offsets`.
+ */
 export function resize({
   shape: { batch, height, width, channels },
   side,

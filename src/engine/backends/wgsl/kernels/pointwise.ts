@@ -31,7 +31,7 @@ const operatorSymbols: Record<string, string> = { add: '+', sub: '-', mul: '*', 
  */
 export function activation(operation: OperationOf<'activation' | 'activation-gradient'>): Kernel {
   const { fn, x } = operation
-  const formula = (dy?: string) => (type: string) => {
+  const createExpressionBuilder = (dy?: string) => (type: string) => {
     const arithmetic = createArithmetic<string>(
       (name, ...operands) => {
         const [a, b] = operands.map((operand) =>
@@ -47,12 +47,13 @@ export function activation(operation: OperationOf<'activation' | 'activation-gra
     )
     return activate(arithmetic, operation, 'x', dy)
   }
-  if (operation.op === 'activation') return createPointwiseKernel(fn, { x }, operation.y, formula())
+  if (operation.op === 'activation')
+    return createPointwiseKernel(fn, { x }, operation.y, createExpressionBuilder())
   return createPointwiseKernel(
     `${fn} gradient`,
     { x, dy: operation.dy },
     operation.dx,
-    formula('dy'),
+    createExpressionBuilder('dy'),
   )
 }
 
@@ -104,8 +105,8 @@ store_y(i, select(load_x(i) * ${factor}, 0.0, bits < ${threshold}u));`,
 }
 
 /**
- * Computes y = addend + factor x, where x has `from` columns, which land `shift` columns into the
- * `to` columns of y. LoRA adds its update in this way.
+ * Computes y = addend + factor x for a range of columns. x has `from` columns, y has `to` columns,
+ * and the range begins at column `shift` of y. LoRA adds its update in this way.
  */
 export function columns({ from, to, shift, factor, x, addend, y }: OperationOf<'columns'>): Kernel {
   const type = vectorType(4)
@@ -126,14 +127,18 @@ store_y(i, value);`,
   }
 }
 
+/**
+ * Returns a kernel that stores the WGSL expression of `buildExpression` in each vector of `output`.
+ * In that expression, the keys of `inputs` name the values of the inputs.
+ */
 function createPointwiseKernel(
   name: string,
   inputs: Record<string, Region>,
   output: Region,
-  value: (type: string) => string,
-  width = chooseVectorWidth(output.size),
+  buildExpression: (type: string) => string,
+  vectorWidth = chooseVectorWidth(output.size),
 ): Kernel {
-  const type = vectorType(width)
+  const type = vectorType(vectorWidth)
   return {
     name,
     buffers: {
@@ -141,11 +146,11 @@ function createPointwiseKernel(
       out: { memory: output, type, writes: true },
     },
     integers: {},
-    threads: output.size / width,
+    threads: output.size / vectorWidth,
     body: `
 ${Object.keys(inputs)
   .map((key) => `let ${key} = load_${key}(i);`)
   .join('\n')}
-store_out(i, ${value(type)});`,
+store_out(i, ${buildExpression(type)});`,
   }
 }

@@ -28,28 +28,32 @@ function createPoolKernel(
   out: Region,
   body: (type: string) => string,
 ): Kernel {
-  const width = chooseVectorWidth(shape.channels)
-  const type = vectorType(width)
+  const vectorWidth = chooseVectorWidth(shape.channels)
+  const type = vectorType(vectorWidth)
   return {
     name,
     buffers: {
       ...Object.fromEntries(Object.entries(inputs).map(([key, memory]) => [key, { memory, type }])),
       out: { memory: out, type, writes: true },
     },
-    integers: { ...pickSides(shape), channels: shape.channels / width },
-    threads: out.size / width,
+    integers: { ...pickSides(shape), channels: shape.channels / vectorWidth },
+    threads: out.size / vectorWidth,
     body: body(type),
   }
 }
 
 /**
- * Whether windows neither overlap nor reach into padding. Then they are read without tests, and
- * each value is in at most one.
+ * Whether windows are square, and neither overlap nor reach into padding. Then they are read
+ * without bounds checks, and each value is in at most one window. A shape has `across` if its
+ * horizontal kernel size, stride or padding differs from the vertical one.
  */
 const areWindowsDisjoint = ({ kernel, stride, pad, across }: WindowShape) =>
   !across && pad === 0 && stride >= kernel
 
-/** Runs `body` for the vector `at` of each pixel in a thread's window. */
+/**
+ * Returns WGSL that runs `body` for each pixel in a thread's window. `at` is the index of that
+ * pixel's vector.
+ */
 function loopOverWindow(shape: WindowShape, body: string): string {
   const { kernel, stride } = shape
   if (!areWindowsDisjoint(shape))
@@ -72,8 +76,8 @@ store_out(i, largest);`
 }
 
 /**
- * If windows are disjoint, each thread writes the gradients of one, and values outside all of them
- * are cleared before.
+ * If windows are disjoint, each thread writes the gradients of one window. The gradients of values
+ * outside all windows are set to zero first.
  */
 export function maxPoolGradient(operation: OperationOf<'max-pool-gradient'>): Kernel[] {
   const { shape, x, y, dy, dx } = operation
@@ -153,22 +157,22 @@ export function meanPool({
   x,
   y,
 }: OperationOf<'mean-pool'>): Kernel {
-  const width = chooseVectorWidth(channels)
+  const vectorWidth = chooseVectorWidth(channels)
   // There are few threads, so each starts several loads before it waits for them.
   const loadsPerRound = findLargestDivisor(positions, 16)
   return {
     name: 'mean pool',
     buffers: {
-      x: { memory: x, type: vectorType(width) },
-      y: { memory: y, type: vectorType(width), writes: true },
+      x: { memory: x, type: vectorType(vectorWidth) },
+      y: { memory: y, type: vectorType(vectorWidth), writes: true },
     },
-    integers: { positions, channels: channels / width },
-    threads: (batch * channels) / width,
+    integers: { positions, channels: channels / vectorWidth },
+    threads: (batch * channels) / vectorWidth,
     loops: [positions / loadsPerRound],
     body: `
 let c = i % g.channels;
 let n = i / g.channels;
-var sum = ${vectorType(width)}();
+var sum = ${vectorType(vectorWidth)}();
 for (var p = 0; p < g.positions; p += ${loadsPerRound}) {
 ${repeatLines(loadsPerRound, (k) => `sum = sum + load_x((n * g.positions + p + ${k}) * g.channels + c);`)}
 }
@@ -181,15 +185,15 @@ export function meanPoolGradient({
   dy,
   dx,
 }: OperationOf<'mean-pool-gradient'>): Kernel {
-  const width = chooseVectorWidth(channels)
+  const vectorWidth = chooseVectorWidth(channels)
   return {
     name: 'mean pool gradient',
     buffers: {
-      dy: { memory: dy, type: vectorType(width) },
-      dx: { memory: dx, type: vectorType(width), writes: true },
+      dy: { memory: dy, type: vectorType(vectorWidth) },
+      dx: { memory: dx, type: vectorType(vectorWidth), writes: true },
     },
-    integers: { positions, channels: channels / width },
-    threads: dx.size / width,
+    integers: { positions, channels: channels / vectorWidth },
+    threads: dx.size / vectorWidth,
     body: `store_dx(i, load_dy(i / g.channels / g.positions * g.channels + i % g.channels) / f32(g.positions));`,
   }
 }

@@ -11,7 +11,7 @@ import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 /**
  * rows and columns by which the content of each stacked image is moved, in multiples of the shift
  */
-const MOVES = [
+const SHIFT_DIRECTIONS = [
   [0, 0],
   [1, 1],
   [1, -1],
@@ -21,9 +21,9 @@ const MOVES = [
 
 /** Each thread writes one pixel of one of the stacked images. */
 export function patches({ shape, shift, x, y }: OperationOf<'patches'>): Kernel {
-  const { batch, height, width, channels, size } = shape
-  const copyCount = shift === 0 ? 1 : MOVES.length
-  const moves = MOVES.slice(0, copyCount).map(
+  const { batch, height, width, channels, size: patchSize } = shape
+  const copyCount = shift === 0 ? 1 : SHIFT_DIRECTIONS.length
+  const moves = SHIFT_DIRECTIONS.slice(0, copyCount).map(
     ([row, column]) => `vec2i(${row * shift}, ${column * shift})`,
   )
   return {
@@ -40,9 +40,9 @@ let n = pixel / ${height * width};
 let moves = array<vec2i, ${copyCount}>(${moves.join(', ')});
 let at = vec2i(row, column) - moves[copy];
 let inside = all(at >= vec2i()) && all(at < vec2i(${height}, ${width}));
-let patch_ = row / ${size} * ${width / size} + column / ${size};
-let feature = (row % ${size} * ${size} + column % ${size}) * ${copyCount * channels} + copy * ${channels};
-let to = (n * ${(height / size) * (width / size)} + patch_) * ${size * size * copyCount * channels} + feature;
+let patch_ = row / ${patchSize} * ${width / patchSize} + column / ${patchSize};
+let feature = (row % ${patchSize} * ${patchSize} + column % ${patchSize}) * ${copyCount * channels} + copy * ${channels};
+let to = (n * ${(height / patchSize) * (width / patchSize)} + patch_) * ${patchSize * patchSize * copyCount * channels} + feature;
 for (var c = 0; c < ${channels}; c++) {
   store_y(to + c, select(0.0, load_x(((n * ${height} + clamp(at.x, 0, ${height - 1})) * ${width} + clamp(at.y, 0, ${width - 1})) * ${channels} + c), inside));
 }`,
@@ -51,8 +51,8 @@ for (var c = 0; c < ${channels}; c++) {
 
 export function tokens({ shape, classToken, position, x, y }: OperationOf<'tokens'>): Kernel {
   const { rows, columns } = shape
-  const width = chooseVectorWidth(columns, classToken.offset, position.offset)
-  const type = vectorType(width)
+  const vectorWidth = chooseVectorWidth(columns, classToken.offset, position.offset)
+  const type = vectorType(vectorWidth)
   return {
     name: 'tokens',
     buffers: {
@@ -62,11 +62,11 @@ export function tokens({ shape, classToken, position, x, y }: OperationOf<'token
     },
     integers: {
       rows,
-      columns: columns / width,
-      classToken: classToken.offset / width,
-      position: position.offset / width,
+      columns: columns / vectorWidth,
+      classToken: classToken.offset / vectorWidth,
+      position: position.offset / vectorWidth,
     },
-    threads: y.size / width,
+    threads: y.size / vectorWidth,
     body: `
 let perImage = (g.rows + 1) * g.columns;
 let at = i % perImage;
@@ -90,18 +90,18 @@ export function tokensGradient({
   dx,
 }: OperationOf<'tokens-gradient'>): Kernel[] {
   const { batch, rows, columns } = shape
-  const width = chooseVectorWidth(columns, classToken.offset, position.offset)
-  const type = vectorType(width)
+  const vectorWidth = chooseVectorWidth(columns, classToken.offset, position.offset)
+  const type = vectorType(vectorWidth)
   const parameterKernel: Kernel = {
     name: 'tokens gradient',
     buffers: { dy: { memory: dy, type }, gradient: { memory: 'gradient', type, writes: true } },
     integers: {
       batch,
-      columns: columns / width,
-      classToken: classToken.offset / width,
-      position: position.offset / width,
+      columns: columns / vectorWidth,
+      classToken: classToken.offset / vectorWidth,
+      position: position.offset / vectorWidth,
     },
-    threads: ((rows + 1) * columns) / width,
+    threads: ((rows + 1) * columns) / vectorWidth,
     loops: [batch],
     body: `
 var sum = ${type}();
@@ -113,8 +113,8 @@ if (i < g.columns) { store_gradient(g.classToken + i, sum); }`,
   const inputKernel: Kernel = {
     name: 'tokens input gradient',
     buffers: { dy: { memory: dy, type }, dx: { memory: dx, type, writes: true } },
-    integers: { perImage: (rows * columns) / width, columns: columns / width },
-    threads: dx.size / width,
+    integers: { perImage: (rows * columns) / vectorWidth, columns: columns / vectorWidth },
+    threads: dx.size / vectorWidth,
     body: 'store_dx(i, load_dy(i + (i / g.perImage + 1) * g.columns));',
   }
   return [parameterKernel, inputKernel]

@@ -1,5 +1,6 @@
 /*
- * Compares every shader for vectors with plain arrays, through the functions that training calls.
+ * A self-test of the GPU's vector shaders. It calls the functions that training calls, and compares
+ * their results with those on plain arrays.
  */
 
 import { decodeMessage, type Message } from '../../../base/message.ts'
@@ -14,9 +15,11 @@ import { createPlainVectorSpace } from '../../plain/vector.ts'
 import type { VectorKernels } from './kernels.ts'
 import { GpuVector } from './vector.ts'
 
-/** Several workgroups, and no multiple of four. */
+/** The length of the test vectors. It spans several workgroups, and is not a multiple of four. */
 const SIZE = 2_051
-/** A few values may be rounded to another 8-bit code. */
+/**
+ * The largest relative error. It allows for a few values that are rounded to another 8-bit code.
+ */
 const TOLERANCE = 1e-3
 const matrices: Matrix[] = [
   { offset: 3, rows: 70, columns: 18 },
@@ -87,12 +90,12 @@ const checks: Record<string, Check> = {
   },
 }
 
-/** Resolves with what is wrong, or with null. */
+/** Resolves with a description of the first check that fails, or with null if all pass. */
 export async function findVectorFault(kernels: VectorKernels): Promise<string | null> {
   const random = randomStream(0, 'self-test')
   const inputs = [0, 1].map(() => Float32Array.from({ length: SIZE }, () => random.uniform() - 0.5))
-  const runCheck = (check: Check, zeros: () => Vector) => {
-    const vectors = [zeros(), zeros(), zeros()] as const
+  const runCheck = (check: Check, createZeros: () => Vector) => {
+    const vectors = [createZeros(), createZeros(), createZeros()] as const
     for (const [k, values] of inputs.entries()) vectors[k].write(values)
     return check(...vectors).finally(() => vectors.forEach((vector) => vector.dispose()))
   }

@@ -3,7 +3,7 @@
  * algorithms do with them.
  */
 
-import { CODE_GROUP_SIZE, codesStart, isCoded, largestCode } from '../../../base/codes.ts'
+import { CODE_GROUP_SIZE, getCodesOffset, isCoded, largestCode } from '../../../base/codes.ts'
 import {
   type CodedMessage,
   decodeMessage,
@@ -165,7 +165,7 @@ export class GpuVector implements Vector {
       a,
       b: largestCode(bits),
       count: bits,
-      start: 8 * codesStart(size, bits),
+      start: 8 * getCodesOffset(size, bits),
     })
     return this
   }

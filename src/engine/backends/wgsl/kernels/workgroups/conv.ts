@@ -1,5 +1,5 @@
 /*
- * WGSL for convolutions on hardware, as an implicit GEMM (../../kernel.ts explains the names in
+ * WGSL for convolutions on real GPUs, as an implicit GEMM (../../kernel.ts explains the names in
  * shaders). The result is a matrix with a row for each pixel and a column for each vector of four
  * channels. A workgroup computes one tile of it, and its lanes form a grid of `down` x `across`.
  * The sum over taps and input channels has *steps* of 16 channels of one tap.
@@ -19,9 +19,11 @@ import { arrayType, chooseVectorWidth, type Kernel, repeatLines } from '../../ke
 import type { Tiles } from '../../tiles.ts'
 import { geluExpression, geluSlopeExpression } from '../pointwise.ts'
 
+/** The number of lanes (threads) in a workgroup. */
 const LANES = 64
 /**
- * number of channels that are summed up in one step, and of the vectors of four that contain them
+ * The number of input channels that are summed up in one step, and the number of vectors of four
+ * that hold them.
  */
 const STEP_CHANNELS = 16
 const STEP_VECTORS = STEP_CHANNELS / 4
@@ -29,7 +31,7 @@ const STEP_VECTORS = STEP_CHANNELS / 4
  * Each row of the shared tiles is one vector longer than its content, so that neighboring lanes
  * read from different banks.
  */
-const PADDED_ROW = STEP_VECTORS + 1
+const PADDED_ROW_VECTORS = STEP_VECTORS + 1
 /** with fewer workgroups, a large GPU is not busy */
 const ENOUGH_WORKGROUPS = 512
 
@@ -57,10 +59,11 @@ interface GemmOperands {
   weight: number
   bias: number | null
   addend: Region | null
+  /** 1 for the forward pass, and -1 for the gradient of the input. */
   direction: 1 | -1
   /** where to write the GELU of the output */
   gelu?: Region
-  /** the input of a GELU, whose slope there multiplies the output */
+  /** The input of a GELU. The output is multiplied by the GELU's derivative at that input. */
   geluInput?: Region
 }
 
@@ -125,8 +128,13 @@ function generateImplicitGemm(
     return null
   const rows = batch * target.height * target.width
   const tile = chooseTile(rows, target.channels, tiles.maxGemmPixels)
-  const { down, across, pixels, vectors } = tile
-  const [tileRows, tileVectors] = [down * pixels, across * vectors]
+  const {
+    down: lanesDown,
+    across: lanesAcross,
+    pixels: pixelsPerLane,
+    vectors: vectorsPerLane,
+  } = tile
+  const [tileRows, tileVectors] = [lanesDown * pixelsPerLane, lanesAcross * vectorsPerLane]
   const stepsPerTap = source.channels / STEP_CHANNELS
   const steps = kernel * kernel * stepsPerTap
   const [inputsPerLane, weightsPerLane] = [
@@ -135,7 +143,7 @@ function generateImplicitGemm(
   ]
   const isPointwise = kernel === 1 && stride === 1 && pad === 0
   const forEachAccumulator = (line: (p: number, v: number) => string) =>
-    repeatLines(pixels, (p) => repeatLines(vectors, (v) => line(p, v)))
+    repeatLines(pixelsPerLane, (p) => repeatLines(vectorsPerLane, (v) => line(p, v)))
 
   let weightStep = `step * ${STEP_CHANNELS} * g.outChannels`
   if (direction === -1)
@@ -176,26 +184,26 @@ ${repeatLines(weightsPerLane, (j) => `b${j} = load_w(from${j} + weightStep);`)}
   const sharedWeightIndex =
     direction === 1
       ? 'lane'
-      : `(lane / ${STEP_VECTORS} % 4 * ${tileVectors} + lane / ${4 * STEP_VECTORS}) * ${PADDED_ROW} + lane % ${STEP_VECTORS}`
+      : `(lane / ${STEP_VECTORS} % 4 * ${tileVectors} + lane / ${4 * STEP_VECTORS}) * ${PADDED_ROW_VECTORS} + lane % ${STEP_VECTORS}`
   const storeSharedWeights = (j: number) =>
-    `weights[ownWeights + ${j * (direction === 1 ? LANES : (LANES / 4 / STEP_VECTORS) * PADDED_ROW)}] = b${j};`
+    `weights[ownWeights + ${j * (direction === 1 ? LANES : (LANES / 4 / STEP_VECTORS) * PADDED_ROW_VECTORS)}] = b${j};`
   /**
    * Reads the weights of four input channels for all output vectors of a lane: w<k>_<v> belongs to
    * the k-th channel.
    */
-  const readWeights = (q: number, v: number) => {
-    const column = `across + ${v * across}`
+  const readWeights = (inputVector: number, v: number) => {
+    const column = `across + ${v * lanesAcross}`
     if (direction === 1)
       return repeatLines(
         4,
-        (k) => `let w${k}_${v} = weights[${(q * 4 + k) * tileVectors} + ${column}];`,
+        (k) => `let w${k}_${v} = weights[${(inputVector * 4 + k) * tileVectors} + ${column}];`,
       )
-    return `${repeatLines(4, (c) => `let t${c}_${v} = weights[(${c * tileVectors} + ${column}) * ${PADDED_ROW} + ${q}];`)}
+    return `${repeatLines(4, (c) => `let t${c}_${v} = weights[(${c * tileVectors} + ${column}) * ${PADDED_ROW_VECTORS} + ${inputVector}];`)}
 ${repeatLines(4, (k) => `let w${k}_${v} = vec4f(${[0, 1, 2, 3].map((c) => `t${c}_${v}.${'xyzw'[k]}`).join(', ')});`)}`
   }
 
-  const store = (p: number, v: number) => {
-    const at = `to + ${v * across}`
+  const storeOutput = (p: number, v: number) => {
+    const at = `to + ${v * lanesAcross}`
     return `{
 let value = sum${p}_${v}${addend ? ` + load_addend(${at})` : ''};
 ${geluInput ? `let x = load_geluInput(${at});` : ''}
@@ -231,10 +239,10 @@ ${gelu ? `store_gelu(${at}, ${geluExpression('value')});` : ''}
       workgroup: {
         size: LANES,
         shared: {
-          inputs: arrayType('vec4f', tileRows * PADDED_ROW),
+          inputs: arrayType('vec4f', tileRows * PADDED_ROW_VECTORS),
           weights: arrayType(
             'vec4f',
-            direction === 1 ? STEP_CHANNELS * tileVectors : 4 * tileVectors * PADDED_ROW,
+            direction === 1 ? STEP_CHANNELS * tileVectors : 4 * tileVectors * PADDED_ROW_VECTORS,
           ),
         },
       },
@@ -244,8 +252,8 @@ ${gelu ? `store_gelu(${at}, ${geluExpression('value')});` : ''}
 let blocks = g.outChannels / ${tileVectors};
 let first = group % blocks * ${tileVectors};
 let begin = group / blocks * ${tileRows};
-let across = lane % ${across};
-let down = lane / ${across};
+let across = lane % ${lanesAcross};
+let down = lane / ${lanesAcross};
 ${repeatLines(inputsPerLane, (j) => {
   const pixel = `let pixel${j} = min(begin + (lane + ${j * LANES}) / ${STEP_VECTORS}, g.rows - 1);`
   if (isPointwise) return `${pixel}\nlet at${j} = pixel${j} * g.channels + lane % ${STEP_VECTORS};`
@@ -256,33 +264,33 @@ let at${j} = ((pixel${j} / g.outWidth / g.outHeight * g.height + top${j}) * g.wi
 })}
 ${repeatLines(inputsPerLane, (j) => `var a${j}: vec4f;`)}
 ${repeatLines(weightsPerLane, (j) => `var b${j}: vec4f;\n${locateFirstWeight(j)}`)}
-let ownInput = lane / ${STEP_VECTORS} * ${PADDED_ROW} + lane % ${STEP_VECTORS};
+let ownInput = lane / ${STEP_VECTORS} * ${PADDED_ROW_VECTORS} + lane % ${STEP_VECTORS};
 let ownWeights = ${sharedWeightIndex};
-${forEachAccumulator((p, v) => `var sum${p}_${v} = ${bias === null ? 'vec4f()' : `load_w(g.bias + first + across + ${v * across})`};`)}
+${forEachAccumulator((p, v) => `var sum${p}_${v} = ${bias === null ? 'vec4f()' : `load_w(g.bias + first + across + ${v * lanesAcross})`};`)}
 ${prefetch('0')}
 for (var done = 0; done < g.steps; done++) {
 workgroupBarrier();
-${repeatLines(inputsPerLane, (j) => `inputs[ownInput + ${j * (LANES / STEP_VECTORS) * PADDED_ROW}] = a${j};`)}
+${repeatLines(inputsPerLane, (j) => `inputs[ownInput + ${j * (LANES / STEP_VECTORS) * PADDED_ROW_VECTORS}] = a${j};`)}
 ${repeatLines(weightsPerLane, storeSharedWeights)}
 workgroupBarrier();
 ${prefetch('min(done + 1, g.steps - 1)')}
 ${repeatLines(
   STEP_VECTORS,
-  (q) => `{
-${repeatLines(vectors, (v) => readWeights(q, v))}
+  (inputVector) => `{
+${repeatLines(vectorsPerLane, (v) => readWeights(inputVector, v))}
 ${repeatLines(
-  pixels,
-  (p) => `let x${p} = inputs[(down + ${p * down}) * ${PADDED_ROW} + ${q}];
-${repeatLines(vectors, (v) => repeatLines(4, (k) => `sum${p}_${v} += x${p}.${'xyzw'[k]} * w${k}_${v};`))}`,
+  pixelsPerLane,
+  (p) => `let x${p} = inputs[(down + ${p * lanesDown}) * ${PADDED_ROW_VECTORS} + ${inputVector}];
+${repeatLines(vectorsPerLane, (v) => repeatLines(4, (k) => `sum${p}_${v} += x${p}.${'xyzw'[k]} * w${k}_${v};`))}`,
 )}
 }`,
 )}
 }
 ${repeatLines(
-  pixels,
-  (p) => `if (begin + down + ${p * down} < g.rows) {
-let to = (begin + down + ${p * down}) * g.outChannels + first + across;
-${repeatLines(vectors, (v) => store(p, v))}
+  pixelsPerLane,
+  (p) => `if (begin + down + ${p * lanesDown} < g.rows) {
+let to = (begin + down + ${p * lanesDown}) * g.outChannels + first + across;
+${repeatLines(vectorsPerLane, (v) => storeOutput(p, v))}
 }`,
 )}`,
     },

@@ -20,8 +20,9 @@ export const sumStrided = (array: string, lanes: number) =>
   ).join(' + ')
 
 /**
- * Returns the shared memory that sums over a workgroup need, and `sumOverWorkgroup`, whose WGSL
- * sets one of the names to the sum of `value` in every lane.
+ * Returns the shared memory that sums over a workgroup need, and `sumOverWorkgroup`. That function
+ * returns WGSL that gives every lane the sum of `value` over all lanes, in a variable with one of
+ * these names. A `subgroupSize` of 0 means that no subgroup operations are used.
  */
 export function describeWorkgroupSums<Name extends string>(
   names: Name[],
@@ -43,19 +44,21 @@ if (lane < ${REDUCING_LANES}) { rows[lane] = ${sumStrided('sums', lanes)}; }
 workgroupBarrier();
 let ${name} = ${sumElements('rows', REDUCING_LANES)};`,
     }
-  // WGSL does not promise that a subgroup consists of neighboring lanes, so the self-test decides.
-  // Larger subgroups leave zeros in the array.
-  const count = Math.ceil(lanes / subgroupSize)
+  // WGSL does not promise that a subgroup consists of neighboring lanes, so the backend's self-test
+  // decides whether this variant works. Larger subgroups leave zeros in the array.
+  const subgroupCount = Math.ceil(lanes / subgroupSize)
   return {
     workgroup: {
       size: lanes,
-      shared: Object.fromEntries(names.map((name) => [`${name}Parts`, arrayType('f32', count)])),
+      shared: Object.fromEntries(
+        names.map((name) => [`${name}Parts`, arrayType('f32', subgroupCount)]),
+      ),
       hasSubgroups: true,
     },
     sumOverWorkgroup: (name: Name, value: string) => `
 let ${name}Part = subgroupAdd(${value});
 if (index % subgroupSize == 0u) { ${name}Parts[index / subgroupSize] = ${name}Part; }
 workgroupBarrier();
-let ${name} = ${sumElements(`${name}Parts`, count)};`,
+let ${name} = ${sumElements(`${name}Parts`, subgroupCount)};`,
   }
 }

@@ -9,11 +9,12 @@ import type { Region } from '../../../../plan/operations.ts'
 import { arrayType, type Kernel } from '../../kernel.ts'
 
 /**
- * In the final sum, a workgroup takes COLUMNS vectors of four floats, and several lanes share each.
+ * In the final sum, a workgroup takes this many vectors of four floats. Several lanes (threads)
+ * share each vector.
  */
-const COLUMNS = 32
-const FLOATS_PER_WORKGROUP = COLUMNS * 4
-/** number of integers in a workgroup's entry in the table */
+const VECTORS_PER_WORKGROUP = 32
+const FLOATS_PER_WORKGROUP = VECTORS_PER_WORKGROUP * 4
+/** The number of integers in a workgroup's entry in `GradientSlices.table`. */
 const ENTRY_INTEGERS = 5
 
 /**
@@ -21,8 +22,10 @@ const ENTRY_INTEGERS = 5
  * leave a ReLU's mask there for the backward pass.
  */
 export class GradientSlices {
+  /** The number of floats that are reserved so far. */
   private floats = 0
   private readonly entries: number[] = []
+  /** The loop iterations of a lane in the final sum, added up over all workgroups. */
   private rounds = 0
   /** number of floats that the final sum reads */
   private sliceFloats = 0
@@ -31,7 +34,7 @@ export class GradientSlices {
   private readonly lanesPerVector: number
 
   constructor(lanes: number) {
-    this.lanesPerVector = lanes / COLUMNS
+    this.lanesPerVector = lanes / VECTORS_PER_WORKGROUP
   }
 
   /**
@@ -83,11 +86,11 @@ export class GradientSlices {
     return this.floats
   }
 
-  /** Returns the final sum, which is empty if no kernel has left slices. */
+  /** Returns the kernel of the final sum in a list, which is empty if no kernel has left slices. */
   generateFinalSum(): Kernel[] {
     const { lanesPerVector } = this
-    const groups = this.entries.length / ENTRY_INTEGERS
-    if (groups === 0) return []
+    const workgroupCount = this.entries.length / ENTRY_INTEGERS
+    if (workgroupCount === 0) return []
     return [
       {
         name: 'sum of slices',
@@ -98,28 +101,28 @@ export class GradientSlices {
             memory: 'gradient',
             type: 'f32',
             writes: true,
-            floats: groups * FLOATS_PER_WORKGROUP,
+            floats: workgroupCount * FLOATS_PER_WORKGROUP,
           },
         },
         integers: {},
-        threads: groups * COLUMNS * lanesPerVector,
+        threads: workgroupCount * VECTORS_PER_WORKGROUP * lanesPerVector,
         workgroup: {
-          size: COLUMNS * lanesPerVector,
-          shared: { rows: arrayType('vec4f', COLUMNS * lanesPerVector) },
+          size: VECTORS_PER_WORKGROUP * lanesPerVector,
+          shared: { rows: arrayType('vec4f', VECTORS_PER_WORKGROUP * lanesPerVector) },
         },
-        loops: [this.rounds / groups],
+        loops: [this.rounds / workgroupCount],
         body: `
 let entry = group * ${ENTRY_INTEGERS};
-let column = lane % ${COLUMNS};
+let column = lane % ${VECTORS_PER_WORKGROUP};
 let left = load_sums(entry + 4) - column * 4;
 var sum = vec4f();
 if (left > 0) {
-  for (var slice = lane / ${COLUMNS}; slice < load_sums(entry + 2); slice += ${lanesPerVector}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
+  for (var slice = lane / ${VECTORS_PER_WORKGROUP}; slice < load_sums(entry + 2); slice += ${lanesPerVector}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
 }
 rows[lane] = sum;
 workgroupBarrier();
-if (lane < ${COLUMNS} && left > 0) {
-  for (var row = 1; row < ${lanesPerVector}; row++) { sum += rows[lane + row * ${COLUMNS}]; }
+if (lane < ${VECTORS_PER_WORKGROUP} && left > 0) {
+  for (var row = 1; row < ${lanesPerVector}; row++) { sum += rows[lane + row * ${VECTORS_PER_WORKGROUP}]; }
   for (var c = 0; c < min(left, 4); c++) { store_gradient(load_sums(entry + 3) + lane * 4 + c, sum[c]); }
 }`,
       },
