@@ -1,7 +1,8 @@
 /*
  * Plots measured speedups on logarithmic axes: against the number of workers, and against the
  * `period`, which is the number of steps between two averages. A point's `interval` is its
- * confidence interval.
+ * confidence interval. A series' `theoremBound` is the longest period that the paper's theorem
+ * covers.
  */
 
 import {

@@ -117,6 +117,7 @@ function HomeButton() {
 /** Connecting always takes a moment, so it counts as failing only after this time. */
 const FAILING_AFTER_MS = 3_000
 
+/** Returns whether a condition has been true for `FAILING_AFTER_MS`. */
 function useHasLasted(condition: boolean): boolean {
   const [hasLasted, setHasLasted] = useDebouncedState(false, FAILING_AFTER_MS)
   useEffect(() => setHasLasted(condition), [condition, setHasLasted])
@@ -127,8 +128,8 @@ function RoomLine() {
   const room = useLab((state) => state.room)
   const ownTab = room.tabs.find((tab) => tab.self)
   const tabCount = room.tabs.length
-  const isTrying = room.phase === 'connecting' || room.phase === 'offline'
-  const isFailing = useHasLasted(isTrying)
+  const isTryingToConnect = room.phase === 'connecting' || room.phase === 'offline'
+  const isFailing = useHasLasted(isTryingToConnect)
   if (!hasWebRtc)
     return (
       <p className="room-line">

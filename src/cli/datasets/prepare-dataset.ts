@@ -115,7 +115,8 @@ function listDownloadSources(
 ): DownloadSource<DatasetManifest>[] {
   const { name, archive, downloads, huggingFace } = publishedDataset
   const { downloadsRoot = downloadsFolder } = options
-  // Separate files get a folder, because those of another data set may have the same names.
+  // Files that are not in an archive get a folder of their own, because those of another data set
+  // may have the same names.
   const folder = path.join(downloadsRoot, name)
   // The download has already verified the checksums.
   const createConverter = (kind: LocalSource['kind'], location: string, origin: string) => () =>

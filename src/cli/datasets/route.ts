@@ -112,11 +112,11 @@ function parseProxyUrl(name: string, value: string): URL {
  */
 function bypassesProxy(hostname: string, port: string, noProxyList: string): boolean {
   return noProxyList.split(/[\s,]+/).some((exception) => {
-    const [, name, onlyPort = port] =
+    const [, name, requiredPort = port] =
       /^(?:\*?\.)?(.+?)(?::(\d+))?$/.exec(exception.toLowerCase()) ?? []
     return (
       name !== undefined &&
-      port === onlyPort &&
+      port === requiredPort &&
       (name === '*' || `.${hostname}`.endsWith(`.${name}`))
     )
   })

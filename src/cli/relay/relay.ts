@@ -27,8 +27,9 @@ const RESTART_AFTER_MS = 1_000
 /** The exit code of a shell that cannot find a program. */
 const NOT_FOUND_EXIT_CODE = 127
 /**
- * A shell script that runs coturn, and stops it as soon as this process closes the pipe or ends for
- * any reason.
+ * A shell script that runs coturn with the configuration file `$0`. It stops coturn as soon as its
+ * own standard input (copied to descriptor 3) ends, which happens when this process closes the pipe
+ * or ends for any reason.
  */
 const SUPERVISOR_SCRIPT = `exec 3<&0
 turnserver -c "$0" </dev/null 3<&- &

@@ -42,7 +42,10 @@ export class RunProgress {
   private readonly clientProgressByRank = new Map<number, ClientProgress>()
   private lossSuffix = ''
   private accuracySuffix = ''
-  /** The last change of the set of workers that was shown. Every worker reports the same change. */
+  /**
+   * The message about the last change of the set of workers (a `view` event). Every worker reports
+   * the same change, which is shown only once.
+   */
   private rosterMessage = ''
 
   private readonly detectWarnings: ReturnType<typeof watchForWarnings>
@@ -102,6 +105,7 @@ export class RunProgress {
     const waitedSeconds = (performance.now() - this.lastStepAtMs) / 1_000
     if (slowestStep === steps && waitedSeconds >= 1) return this.drawLastEvaluation(waitedSeconds)
     const roundProgress = countTrainedClients(slowestStep, this.clientProgressByRank.values())
+    // `learned` counts the clients of this round that have finished training.
     const clientsText = roundProgress
       ? `, ${roundProgress.learned} of ${clientsPerRound} clients`
       : ''

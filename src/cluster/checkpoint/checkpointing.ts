@@ -15,13 +15,13 @@ export type CheckpointSink = (workers: AsyncIterable<SimulatedWorkerState>) => P
  */
 export async function* yieldWithHookBeforeLast(
   workers: AsyncIterable<SimulatedWorkerState>,
-  count: number,
+  workerCount: number,
   beforeLast: () => void | Promise<void>,
 ): AsyncGenerator<SimulatedWorkerState> {
   let yieldedCount = 0
   for await (const worker of workers) {
     yieldedCount++
-    if (yieldedCount === count) await beforeLast()
+    if (yieldedCount === workerCount) await beforeLast()
     yield worker
   }
 }
@@ -33,7 +33,7 @@ export async function* yieldWithHookBeforeLast(
  */
 const MIN_SAVE_INTERVAL_MS = 5_000
 const MAX_SAVE_INTERVAL_MS = 60_000
-const INTERVAL_PER_SAVE_TIME = 20
+const INTERVAL_TO_SAVE_TIME_RATIO = 20
 
 type SimulationControls = Pick<Simulation, 'run' | 'runUntil' | 'save' | 'stop'>
 
@@ -125,7 +125,7 @@ export class Checkpointing implements SimulationControls {
       this.simulation.runUntil(null)
     })
     await this.lastSave
-    const intervalMs = INTERVAL_PER_SAVE_TIME * (performance.now() - startMs)
+    const intervalMs = INTERVAL_TO_SAVE_TIME_RATIO * (performance.now() - startMs)
     this.scheduleSave(Math.min(MAX_SAVE_INTERVAL_MS, Math.max(MIN_SAVE_INTERVAL_MS, intervalMs)))
   }
 

@@ -29,21 +29,21 @@ const predictedRosters = new WeakMap<RunStatus, Roster>()
 export function predictRoster(status: RunStatus): Roster {
   const { roster, coming: invitedTabs } = status
   if (invitedTabs.length === 0) return roster
-  const cached = predictedRosters.get(status)
-  if (cached) return cached
-  const result = {
+  const cachedRoster = predictedRosters.get(status)
+  if (cachedRoster) return cachedRoster
+  const predictedRoster = {
     number: roster.number,
     members: sortByRank(status, [...roster.members, ...invitedTabs.map(({ id }) => id)]),
   }
-  predictedRosters.set(status, result)
-  return result
+  predictedRosters.set(status, predictedRoster)
+  return predictedRoster
 }
 
 /** A tab that could join a run under way. */
 export interface Candidate {
   id: PeerId
   name: string
-  /** The worker that it was before it was reloaded. */
+  /** The number of the worker that it was before it was reloaded. */
   worker: number | null
 }
 
@@ -68,9 +68,9 @@ export function addWorker(
   const currentNumber = findWorkerNumber({ workers }, tab.id)
   const worker = [currentNumber, tab.worker ?? -1, ...workers.keys()].find(isFree) ?? workers.length
   if (worker >= maxWorkers) return null
-  const result = [...workers]
-  result[worker] = { ...workers[worker], id: tab.id, name: tab.name }
-  return result
+  const newWorkers = [...workers]
+  newWorkers[worker] = { ...workers[worker], id: tab.id, name: tab.name }
+  return newWorkers
 }
 
 /**

@@ -31,6 +31,8 @@ import {
 import { crc32 } from '../../p2p/index.ts'
 import type { DataAccess, DataLoader } from '../worker/data-loader.ts'
 
+const MAX_SOURCE_LENGTH = 500
+
 /** Returns the loader of published data sets. Each is opened once for all workers. */
 export function createDatasetLoader({ openDataset, loadBackbone }: DataAccess = {}): DataLoader {
   const datasetsByName = new Map<string, Promise<Dataset>>([
@@ -60,7 +62,7 @@ export function createDatasetLoader({ openDataset, loadBackbone }: DataAccess = 
 export async function identifyDatasetCopy(dataset: Dataset): Promise<DatasetCopy> {
   const { buffer, byteOffset, byteLength } = await dataset.trainRecords()
   return {
-    source: dataset.manifest.source.slice(0, 500),
+    source: dataset.manifest.source.slice(0, MAX_SOURCE_LENGTH),
     orderChecksum: crc32(new Uint8Array(buffer, byteOffset, byteLength)),
   }
 }
@@ -106,8 +108,8 @@ export function withFeatureSkew(
   split?: Examples,
 ): WorkerData {
   const { shard, test, classes, imageShape } = data
-  const counts = countExamplesByClass(shard.labels, classes)
-  if (featureShift === 'none') return { ...data, local: { counts, split } }
+  const classCounts = countExamplesByClass(shard.labels, classes)
+  if (featureShift === 'none') return { ...data, local: { counts: classCounts, split } }
   const applySkew = (images: Uint8Array) =>
     applyFeatureShift(images, imageShape, featureShift, { rank: worker % workers, workers })
   // `ownModelTests` limits the test examples of a local model; 0 means all.
@@ -117,7 +119,7 @@ export function withFeatureSkew(
     ...data,
     shard: { ...shard, images: applySkew(shard.images) },
     local: {
-      counts,
+      counts: classCounts,
       test: { labels, images },
       split: split && { ...split, images: applySkew(split.images) },
     },
@@ -165,11 +167,11 @@ export const computeJsonChecksum = (value: unknown) =>
   crc32(new TextEncoder().encode(JSON.stringify(value)))
 
 /** Checksums of partitions, which workers share. */
-const checksums = new WeakMap<Partition, number>()
+const checksumByPartition = new WeakMap<Partition, number>()
 
 function getPartitionChecksum(partition: Partition): number {
-  const checksum = checksums.get(partition) ?? computeJsonChecksum(partition.pieces)
-  checksums.set(partition, checksum)
+  const checksum = checksumByPartition.get(partition) ?? computeJsonChecksum(partition.pieces)
+  checksumByPartition.set(partition, checksum)
   return checksum
 }
 
@@ -189,9 +191,9 @@ function listPartitionsUpTo(
   dataset: Dataset,
   config: RunConfig,
 ): Promise<Partition[]> {
-  const count = 1 + Math.floor(worker / config.workers)
+  const partitionCount = 1 + Math.floor(worker / config.workers)
   return Promise.all(
-    Array.from({ length: count }, (_, index) =>
+    Array.from({ length: partitionCount }, (_, index) =>
       getRunPartition(dataset, { ...config, seed: config.seed + index * PARTITION_SEED_STRIDE }),
     ),
   )

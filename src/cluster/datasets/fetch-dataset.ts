@@ -31,8 +31,8 @@ export async function openFetchDataset(datasetsUrl: string, name: string): Promi
   const files = new RemoteFiles(baseUrl)
   // Reads are retried: with forty tabs loading at once, one connection usually breaks, and the run
   // cannot start without that tab.
-  return openPreparedDataset(manifest, (file, start, count) =>
-    withBackoff(() => files.read(file, start, count)),
+  return openPreparedDataset(manifest, (file, start, byteCount) =>
+    withBackoff(() => files.read(file, start, byteCount)),
   )
 }
 
@@ -68,45 +68,53 @@ class RemoteFiles {
 
   constructor(private readonly baseUrl: string) {}
 
-  async read({ name, bytes }: StoredFile, start: number, count: number): Promise<Uint8Array> {
+  async read(
+    { name, bytes: fileBytes }: StoredFile,
+    start: number,
+    byteCount: number,
+  ): Promise<Uint8Array> {
     const url = `${this.baseUrl}/${name}`
     if (this.firstRange) await this.firstRange
     if (this.supportsRanges) {
-      if (count === bytes) return fetchWhole(url, bytes, 'no-store')
-      const rangeRequest = this.requestRange(url, start, count)
+      if (byteCount === fileBytes) return fetchWhole(url, fileBytes, 'no-store')
+      const rangeRequest = this.requestRange(url, start, byteCount)
       this.firstRange ??= rangeRequest.catch(logIgnored('data', 'the first range request'))
       const response = await rangeRequest
       if (response) {
-        checkContentRange(url, response.headers.get('Content-Range'), start, count, bytes)
-        return checkLength(url, await readBody(url, response), count)
+        checkContentRange(url, response.headers.get('Content-Range'), start, byteCount, fileBytes)
+        return checkLength(url, await readBody(url, response), byteCount)
       }
     }
     // The range is copied, because a view would keep the whole file in memory, and its reader might
     // change it.
-    return (await this.fetchSharedFile(url, bytes)).slice(start, start + count)
+    return (await this.fetchSharedFile(url, fileBytes)).slice(start, start + byteCount)
   }
 
   /**
    * Resolves with null if the host ignores the range, or cuts it from the gzipped file, as GitHub
    * Pages does for older versions of Firefox.
    */
-  private async requestRange(url: string, start: number, count: number): Promise<Response | null> {
+  private async requestRange(
+    url: string,
+    start: number,
+    byteCount: number,
+  ): Promise<Response | null> {
     const response = await request(url, {
-      headers: { Range: `bytes=${start}-${start + count - 1}` },
+      headers: { Range: `bytes=${start}-${start + byteCount - 1}` },
     })
     if (response.status === 206 && !response.headers.has('Content-Encoding')) return response
     // 200 ignores the range. 206 and 416 (out of range) here refer to the gzipped file.
     if (![200, 206, 416].includes(response.status))
-      return throwHttpError(url, response, start, count)
+      return throwHttpError(url, response, start, byteCount)
     this.supportsRanges = false
     await response.body?.cancel().catch(logIgnored('data', 'canceling a response'))
     return null
   }
 
-  private async fetchSharedFile(url: string, bytes: number): Promise<Uint8Array> {
+  private async fetchSharedFile(url: string, fileBytes: number): Promise<Uint8Array> {
     // With `no-cache`, the browser keeps the file for other threads, tabs and runs, and only asks
     // the host whether it has changed.
-    const file = this.wholeFiles.get(url) ?? fetchWhole(url, bytes, 'no-cache')
+    const file = this.wholeFiles.get(url) ?? fetchWhole(url, fileBytes, 'no-cache')
     this.wholeFiles.set(url, file)
     clearTimeout(this.evictionTimer)
     this.pendingReads++
@@ -126,23 +134,27 @@ class RemoteFiles {
   }
 }
 
-async function fetchWhole(url: string, bytes: number, cache: RequestCache): Promise<Uint8Array> {
+async function fetchWhole(
+  url: string,
+  fileBytes: number,
+  cache: RequestCache,
+): Promise<Uint8Array> {
   const response = await request(url, { cache })
   return response.ok
-    ? checkLength(url, await readBody(url, response), bytes)
-    : throwHttpError(url, response, 0, bytes)
+    ? checkLength(url, await readBody(url, response), fileBytes)
+    : throwHttpError(url, response, 0, fileBytes)
 }
 
 async function throwHttpError(
   url: string,
   response: Response,
   start: number,
-  count: number,
+  byteCount: number,
 ): Promise<never> {
   await response.body?.cancel()
   throw new LabError(
     'dataset',
-    `${url}: HTTP ${response.status} ${response.statusText} for bytes ${start} to ${start + count - 1}; prepare the data set again.`,
+    `${url}: HTTP ${response.status} ${response.statusText} for bytes ${start} to ${start + byteCount - 1}; prepare the data set again.`,
   )
 }
 
@@ -150,10 +162,10 @@ function checkContentRange(
   url: string,
   header: string | null,
   start: number,
-  count: number,
+  byteCount: number,
   fileBytes: number,
 ): void {
-  const expected = `bytes ${start}-${start + count - 1}/${fileBytes}`
+  const expected = `bytes ${start}-${start + byteCount - 1}/${fileBytes}`
   if (header !== expected && header !== null)
     throw new LabError(
       'dataset',
@@ -180,13 +192,13 @@ async function request(url: string, init?: RequestInit): Promise<Response> {
       cause,
     })
   })
-  const hints = readRetryHints(response)
-  if (!hints) return response
+  const retryHints = readRetryHints(response)
+  if (!retryHints) return response
   await response.body?.cancel().catch(logIgnored('data', 'canceling a response'))
   throw new TransientError(
     'dataset',
     `${url}: HTTP ${response.status} ${response.statusText}; try again in a few minutes.`,
-    hints,
+    retryHints,
   )
 }
 

@@ -24,7 +24,7 @@ import { countSharedParameters, predictStepSeconds } from './dry-run.ts'
 /** Evaluating an example takes about a third of the time of training on it. */
 const EVALUATION_COST_RATIO = 1 / 3
 /** The evaluation at this fraction of a run stands for all quick evaluations. */
-const TYPICAL_EVALUATION_AT = 1 / 4
+const TYPICAL_EVALUATION_FRACTION = 1 / 4
 /** With a table, a worker sets one in this many of its rows aside for testing. */
 const ROWS_PER_TEST_ROW = 5
 /** The share of the training traffic that evaluations may send in gossip. */
@@ -38,7 +38,7 @@ const MAX_ESTIMATED_FRACTION = 0.99
 const BROWSER_BITS_PER_SECOND = 8 * 14e6
 /**
  * Limits that keep a dry run short. With more steps per round, communication is negligible and is
- * ignored. More workers are simulated by this many.
+ * ignored. A run with more workers is simulated with only this many.
  */
 const DRY_RUN_LIMITS = { stepsPerRound: 200, workers: 32 }
 
@@ -60,7 +60,7 @@ export function countTrainedExamples(config: RunConfig): number {
  * last evaluation use only a sample of the test set. A setting that is 0 means no limit.
  */
 function countEvaluatedExamples(config: RunConfig): number {
-  const { workers, heldOutImages, ownModelTests, testViews } = config
+  const { workers, heldOutImages, ownModelTests: maxLocalTests, testViews } = config
   const tableLayout = parseTableLayout(config.table)
   const testSetSize =
     heldOutImages ||
@@ -68,8 +68,8 @@ function countEvaluatedExamples(config: RunConfig): number {
   const partOfTestSet = config.splitLocalTests
     ? Math.min(testSetSize, getMaxSplitExamples(config)) / workers
     : 0
-  const localTestSize = Math.min(testSetSize, Math.max(partOfTestSet, ownModelTests || testSetSize))
-  const typicalStep = TYPICAL_EVALUATION_AT * config.steps
+  const localTestSize = Math.min(testSetSize, Math.max(partOfTestSet, maxLocalTests || testSetSize))
+  const typicalStep = TYPICAL_EVALUATION_FRACTION * config.steps
   const quickSizes = getQuickEvaluationSizes(config, typicalStep)
   const examplesPerQuickEvaluation =
     quickSizes &&
@@ -117,7 +117,7 @@ const STEPS_PER_QUICK_EVALUATION = 3
 export function estimateSecondsLeft(
   config: RunConfig,
   step: number,
-  seconds: number,
+  elapsedSeconds: number,
 ): number | null {
   if (step < WARM_UP_STEPS) return null
   // The time of the last evaluation, in steps. With `evaluateEvery: 0`, it is the only one.
@@ -133,7 +133,7 @@ export function estimateSecondsLeft(
       : 0)
   const doneSteps = countStepsWithEvaluations(step)
   const remainingSteps = countStepsWithEvaluations(config.steps) - doneSteps + lastEvaluationSteps
-  return (seconds / doneSteps) * remainingSteps
+  return (elapsedSeconds / doneSteps) * remainingSteps
 }
 
 export interface EvaluationProgress {

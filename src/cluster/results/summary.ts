@@ -68,6 +68,7 @@ export interface RunSummary {
   workers: {
     rank: number
     backend: string
+    /** Why this backend was chosen. */
     reason: string
     adapter: string | null
     selfTest: SelfTest | null
@@ -95,7 +96,8 @@ export interface RunSummary {
    */
   accuracy: Scores | null
   /**
-   * The same for the mean cross-entropy, of which the worst is the highest; absent in older files.
+   * Like `accuracy`, for the mean cross-entropy. Here the worst is the highest. Absent in older
+   * files.
    */
   loss?: Scores | null
   /** Each of these is present only for its kind of task, and absent in older files. */
@@ -104,7 +106,10 @@ export interface RunSummary {
   personalizedAccuracy?: RunResult['personalizedAccuracy']
   tested?: RunResult['tested']
   consensusDistance: number | null
-  /** From the last sketches; absent in runs without any. */
+  /**
+   * How far the workers disagree, from the last sketches (small random projections of their
+   * vectors). Absent in runs without any.
+   */
   disagreement?: Disagreement & { step: number }
   /**
    * The 10th, 50th and 90th percentile of the clients' accuracies on their own examples. Null
@@ -125,9 +130,9 @@ export interface RunSummary {
   sentBytes: SummedBytes
   /**
    * Relative communication cost as defined in section 5 of the GMC paper: the float values to and
-   * from a parameter server, divided by the (N + 1) D T of uncompressed DMSGD. An index-value pair
-   * counts as two values, and a broadcast counts once. Null for gossip, with clients, and unless
-   * the run has finished.
+   * from a parameter server, divided by the (N + 1) D T of uncompressed DMSGD, for N workers, D
+   * parameters and T steps. An index-value pair counts as two values, and a broadcast counts once.
+   * Null for gossip, with clients, and unless the run has finished.
    */
   relativeCommunicationCost: number | null
   /**
@@ -243,7 +248,7 @@ export function summarizeRun(
   }
   const evaluations = events.filter((event) => event.type === 'evaluation')
   const result = computeRunResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
-  const finished = eventsByRank.flatMap(
+  const finishedEvents = eventsByRank.flatMap(
     (workerEvents) => workerEvents.findLast((event) => event.type === 'finished') ?? [],
   )
   const budget = computePrivacyBudget(config, simulated || wasSimulated, events)
@@ -267,7 +272,7 @@ export function summarizeRun(
       ...listEvaluationWarnings(config, evaluations),
       ...describeRosterChanges(events),
     ],
-    ...(finished[0]?.datasetCopy && { datasetCopy: finished[0].datasetCopy }),
+    ...(finishedEvents[0]?.datasetCopy && { datasetCopy: finishedEvents[0].datasetCopy }),
     workers,
     steps: furthestStep,
     accuracy: result?.accuracy ?? null,
@@ -280,14 +285,14 @@ export function summarizeRun(
     ...(disagreement && { disagreement }),
     ...(usesClientSampling(config) && {
       clientAccuracy: result?.clientAccuracy ?? null,
-      clientBytes: countServerBytes(finished),
+      clientBytes: countServerBytes(finishedEvents),
     }),
     refused: summarizeRefusals(events),
     sentBytes,
     // Gossip has no server, so it gets no relative cost. It counts server traffic only for the
     // global average after workers have come or gone.
     ...computeRelativeCosts(
-      usesClientSampling(config) || isGossipWithRosterChanges ? [] : finished,
+      usesClientSampling(config) || isGossipWithRosterChanges ? [] : finishedEvents,
       workerCount,
     ),
     epsilon: budget?.epsilon ?? null,
@@ -298,8 +303,8 @@ export function summarizeRun(
       0,
     ),
     imagesPerSecond:
-      finished.length > 0 ? sum(finished.map((event) => event.imagesPerSecond)) : null,
-    parametersSha256: finished[0]?.parametersSha256 ?? null,
+      finishedEvents.length > 0 ? sum(finishedEvents.map((event) => event.imagesPerSecond)) : null,
+    parametersSha256: finishedEvents[0]?.parametersSha256 ?? null,
   }
 }
 
@@ -322,24 +327,27 @@ function summarizeRefusals(events: readonly MetricEvent[]): RunSummary['refused'
  * Returns the bytes sent by a worker that has not finished. Its control bytes are unknown, because
  * they are counted only at the end.
  */
-function readSentBytes(step: StepEvent | undefined): SummedBytes {
+function readSentBytes(lastStepEvent: StepEvent | undefined): SummedBytes {
   return {
-    payload: step?.payloadBytes ?? 0,
-    framing: step?.framingBytes ?? 0,
+    payload: lastStepEvent?.payloadBytes ?? 0,
+    framing: lastStepEvent?.framingBytes ?? 0,
     control: 0,
-    byKind: step?.payloadByKind ?? zeroPayload(),
+    byKind: lastStepEvent?.payloadByKind ?? zeroPayload(),
   }
 }
 
 function computeRelativeCosts(
-  finished: FinishedEvent[],
-  workers: number,
+  finishedEvents: FinishedEvent[],
+  workerCount: number,
 ): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
-  const [firstEvent] = finished
+  const [firstEvent] = finishedEvents
   if (!firstEvent || firstEvent.serverScalars.down === 0) return { relativeCommunicationCost: null }
-  const uploadedScalars = sum(finished.map((event) => event.serverScalars.up))
+  const uploadedScalars = sum(finishedEvents.map((event) => event.serverScalars.up))
   const computeCost = (broadcastCopies: number) =>
     (uploadedScalars + broadcastCopies * firstEvent.serverScalars.down) /
-    ((workers + broadcastCopies) * firstEvent.parameters * firstEvent.steps)
-  return { relativeCommunicationCost: computeCost(1), relativeUnicastCost: computeCost(workers) }
+    ((workerCount + broadcastCopies) * firstEvent.parameters * firstEvent.steps)
+  return {
+    relativeCommunicationCost: computeCost(1),
+    relativeUnicastCost: computeCost(workerCount),
+  }
 }

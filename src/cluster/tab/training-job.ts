@@ -21,7 +21,10 @@ import type { ThreadResources } from './thread-resources.ts'
 import { listTransferables } from './worker-states.ts'
 
 export interface JobTraining extends Training {
-  /** Returns the states of all workers in this tab, once they have paused. */
+  /**
+   * Returns the states of all workers in this tab, once they have paused.
+   * @param part the index of the only part of each state to return, which needs less memory
+   */
   saveWorkers(part?: number): Promise<SimulatedWorkerState[]>
 }
 
@@ -53,7 +56,7 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
   /** @param forcedBackend the backend to use instead of the one that the settings choose */
   protected abstract selectBackend(forcedBackend?: Backend): Promise<SelectedBackend>
 
-  /** Tells the page `ready` or `failed`. */
+  /** Prepares the workers, and then sends the page the event `ready` or `failed`. */
   async prepare(): Promise<void> {
     if (this.isAbandoned) return
     try {
@@ -76,20 +79,20 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
 
   private async prepareOnBestBackend(): Promise<{ choice: BackendChoice; training: JobTraining }> {
     const { config } = this.command
-    const preferred = await this.selectBackend()
+    const preferredBackend = await this.selectBackend()
     try {
-      return { choice: preferred.choice, training: await preferred.prepareTraining() }
+      return { choice: preferredBackend.choice, training: await preferredBackend.prepareTraining() }
     } catch (error) {
       // A GPU that has passed its tests can still lack the memory for all workers, or get lost
       // meanwhile.
-      const isAutomaticGpu = config.backend === 'auto' && preferred.choice.name === 'wgsl'
+      const isAutomaticGpu = config.backend === 'auto' && preferredBackend.choice.name === 'wgsl'
       if (!isAutomaticGpu || !(error instanceof LabError) || error.kind !== 'backend') throw error
       const cpuBackend = await this.resources.backends.fallBackToCpu(
         config,
         `the GPU is of no use: ${error.message}`,
       )
-      const fallback = await this.selectBackend(cpuBackend)
-      return { choice: fallback.choice, training: await fallback.prepareTraining() }
+      const fallbackBackend = await this.selectBackend(cpuBackend)
+      return { choice: fallbackBackend.choice, training: await fallbackBackend.prepareTraining() }
     }
   }
 
@@ -105,7 +108,9 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
     this.training?.runUntil(step)
   }
 
-  /** Tells the page `saved`, with null in place of the states if they cannot be read. */
+  /**
+   * Sends the page the event `saved` with the workers' states, or with null if they cannot be read.
+   */
   async sendStates(part?: number): Promise<void> {
     const workers =
       this.training &&

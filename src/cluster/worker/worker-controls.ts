@@ -32,7 +32,8 @@ export function createWorkerControls(
   let lastRepeatedEvaluation = Promise.resolve()
 
   async function repeatFinalEvaluation(): Promise<void> {
-    // An earlier call may already have evaluated with the newest roster.
+    // An earlier call may already have evaluated with the newest roster. The exchange is then
+    // `settled`: it has agreed with the other workers on that roster.
     if (isStopping || exchange.settled) return
     try {
       await trainer.repeatFinalEvaluation()

@@ -66,8 +66,9 @@ export class Trainer {
   }
 
   /**
-   * Batch, gradient, update, exchange. Papers order these differently, so the algorithm calls them:
-   * `context.gradient` takes the next batch, and `context.mix` or `context.average` is a round.
+   * Takes one step: batch, gradient, update and exchange. Papers order these differently, so the
+   * algorithm calls them: `context.gradient` takes the next batch, and `context.mix` or
+   * `context.average` is a round.
    */
   private async trainStep(step: number): Promise<void> {
     const { progress, device, modelState, contexts, rounds, clients } = this.parts
@@ -110,7 +111,8 @@ export class Trainer {
   }
 
   /**
-   * For a roster that changes after this worker has finished: the others may still need its part.
+   * Repeats the final evaluation if the roster (the list of workers that train) changes after this
+   * worker has finished, because the others may still need its part.
    */
   async repeatFinalEvaluation(): Promise<boolean> {
     await settleInRoster(this.parts)

@@ -68,14 +68,14 @@ function toFieldSpec(path: string, schema: JsonSchema): FieldSpec {
   if (schema.oneOf) return toVariantField(path, help, schema, schema.oneOf)
   if (schema.enum) {
     const options = schema.enum.map(String)
-    const isNumeric = schema.type === 'number' && { isNumeric: true as const }
+    const numericFlag = schema.type === 'number' && { isNumeric: true as const }
     return {
       path,
       help,
       kind: 'choice',
       options,
       initial: String(schema.default ?? options[0]),
-      ...isNumeric,
+      ...numericFlag,
     }
   }
   switch (schema.type) {

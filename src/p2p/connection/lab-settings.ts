@@ -12,8 +12,9 @@ import { ICE_SERVER_SYNTAX, parseIceServer } from './ice.ts'
 export const LAB_SETTINGS_FILE = 'tabswarm.json'
 
 /**
- * A header of the response with that file, in which the lab names its own STUN server. That is no
- * setting: its port changes with every start, and earlier releases refuse a file with unknown keys.
+ * The HTTP header in which the lab names its own STUN server when it serves the settings file. The
+ * file cannot hold this: the port changes with every start, and earlier releases refuse a file with
+ * unknown keys.
  */
 export const LOCAL_STUN_HEADER = 'Tabswarm-Local-Stun'
 
@@ -70,8 +71,8 @@ export const labSettingsSchema = z.strictObject({
     .regex(/^[\w ./-]{1,80}$/, 'expected up to 80 letters, digits, spaces and . / -')
     .optional(),
   /**
-   * Secret of rooms whose address has none, on the PeerServer beside the pages. Then only people
-   * who can read this file can enter them.
+   * The secret of the rooms whose link has no secret of its own, on the PeerServer beside the
+   * pages. Then only people who can read this file can enter those rooms.
    */
   secret: z
     .string()

@@ -44,6 +44,7 @@ export interface MembershipOptions {
   /** The well-known id under which the room is found. */
   rendezvousId: PeerId
   links: Links
+  /** The secret with which a host takes its role back after a reload. */
   claim: HostClaim
   recall: TabRecaller
   maxTabs: number
@@ -67,6 +68,7 @@ export class Membership {
    * True if this page has ever been host. Tabs keep sending to it until they hear of the next host.
    */
   private hasHosted = false
+  /** Checks that a call to come back is from the owner of the room. */
   private readonly recallPass = new RecallPass()
   /**
    * True if this page has recalled its tabs from an interim host, which may still hold the
@@ -343,10 +345,11 @@ export class Membership {
   }
 
   private advanceElection(): void {
-    const step = this.election.decideNextStep(this.documentCopy)
-    if (step === 'take over') this.takeOver()
-    else if (step === 'rejoin') this.rejoin('The host cannot be reached. Joining again.')
-    else if (typeof step === 'object') this.sendJoinRequest(this.options.links.get(step.follow))
+    const nextStep = this.election.decideNextStep(this.documentCopy)
+    if (nextStep === 'take over') this.takeOver()
+    else if (nextStep === 'rejoin') this.rejoin('The host cannot be reached. Joining again.')
+    else if (typeof nextStep === 'object')
+      this.sendJoinRequest(this.options.links.get(nextStep.follow))
   }
 
   private takeOver(): void {
@@ -498,7 +501,8 @@ export class Membership {
     const { formerDocument } = recall
     if (!formerDocument || !recall.tabsToRecall.includes(peer)) return
     this.hasRecalled = true
-    // A term above 0 means that this page has not founded its room, but already has the role back.
+    // The term grows with each change of host. A term above 0 means that this page has not founded
+    // its room, but already has the role back.
     if (this.host && this.document.term > 0) return
     const restoredDocument = withTab(
       withoutTab(formerDocument, formerDocument.host),

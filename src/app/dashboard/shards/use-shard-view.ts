@@ -41,7 +41,10 @@ export interface ShardView {
   setAlpha: ((alpha: number) => void) | null
 }
 
-/** A run that is over stays on screen until the form describes other shards. */
+/**
+ * Returns the shards to show. A run that is over stays on screen until the form describes other
+ * shards. A recording (the phase `replay`) stays until the user changes α.
+ */
 export function useShardView(): ShardView {
   const run = useLab((state) => state.run)
   const room = useLab((state) => state.room)
@@ -49,7 +52,7 @@ export function useShardView(): ShardView {
   const plannedPartition = usePlannedPartition()
   const lessonControls = useLab(getShownControls)
   const isFollowingLesson = useLab(isFollowingHostLesson)
-  const simulated = simulatedWorkerCount !== null
+  const isSimulated = simulatedWorkerCount !== null
   /** The id of the run that was on screen when the user last changed α. */
   const [supersededRunId, setSupersededRunId] = useState<string | null>(null)
   const isRunActive: boolean = isActive(run)
@@ -85,7 +88,7 @@ export function useShardView(): ShardView {
     workerNames: shownRun
       ? shownRun.workers.map(({ name }) => name)
       : listShownWorkers(room, null, simulatedWorkerCount).map(({ name }) => name),
-    ownRank: findOwnRank({ room, run: shownRun, simulated }),
+    ownRank: findOwnRank({ room, run: shownRun, simulated: isSimulated }),
     setAlpha: canSetAlpha ? setAlpha : null,
   }
 }

@@ -54,6 +54,7 @@ function getArchive(): Promise<RunArchive> {
   if (isEmbedded) archivePromise ??= Promise.resolve(createMemoryArchive())
   archivePromise ??= openArchive().then(
     async (archive) => {
+      // A page that closes stashes its run, because its write to the archive may not finish.
       await archiveStashedRun(archive).catch(logIgnored('storage', 'archiving a stashed run'))
       return addMemoryFallback(archive, warnNotStored)
     },
@@ -91,6 +92,7 @@ export async function refreshStoredRuns(): Promise<void> {
   refreshRunsWithModel().catch(logIgnored('storage', 'listing stored models'))
   // Runs are already stored while they train, but they are listed only after they have ended.
   const isRunLocked = await queryLiveRuns()
+  // `wasUnderWay` is set if the run was still training when it was stored.
   const hasEnded = ({ id, simulated, wasUnderWay }: ArchivedRun) => {
     // A run of several tabs that was stored at its end is over, even if a slower tab still holds
     // the run's lock for a moment.

@@ -21,6 +21,7 @@ import { runTexts } from './texts.ts'
 const draftCache = new WeakMap<Draft, Map<number, Draft>>()
 const resultCache = new WeakMap<Draft, CheckedDraft>()
 
+/** Returns a copy of the draft with this number of workers, or the draft itself for null. */
 export function setDraftWorkers(draft: Draft, workerCount: number | null): Draft {
   if (workerCount === null) return draft
   const draftsByWorkers = draftCache.get(draft) ?? new Map<number, Draft>()
@@ -49,11 +50,11 @@ export function checkRunDraft(draft: Draft, tabWorkerCount: number | null): Chec
   return result
 }
 
-function checkBatchFitsShard(checked: CheckedDraft): CheckedDraft {
-  const { config } = checked
+function checkBatchFitsShard(checkedDraft: CheckedDraft): CheckedDraft {
+  const { config } = checkedDraft
   const shardSize = config ? countImagesPerWorker(config) : 0
   // In cross-device runs, the data is divided among the clients instead of the workers.
-  if (!config || usesClientSampling(config) || config.batchSize <= shardSize) return checked
+  if (!config || usesClientSampling(config) || config.batchSize <= shardSize) return checkedDraft
   return {
     config: null,
     issues: { batchSize: runTexts.batchTooLarge(shardSize, getDataNouns(config.dataset)) },

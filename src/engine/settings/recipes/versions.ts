@@ -1,6 +1,7 @@
 /*
- * Recipe stages (stage.ts) that depend on the version of the settings. A version switch is a
- * setting, such as `drawVersion`, whose lower values reproduce the runs of earlier releases.
+ * Recipe stages that depend on the version of the settings. A stage returns layers of suggested
+ * values, each with its `origin` (stage.ts). A version switch is a setting, such as `drawVersion`,
+ * whose lower values reproduce the runs of earlier releases.
  */
 
 import { DIRICHLET_GROUP_SIZE } from '../../data/partition.ts'

@@ -100,6 +100,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
         : []
     }),
   )
+  // Whether a student has submitted a result for every run.
   const hasAllRuns = (submissionIndex: number) =>
     verdictsByRun.every((verdictsOfRun) => verdictsOfRun[submissionIndex].kind !== 'missing')
   const completeCount = submissions.filter(
@@ -196,7 +197,7 @@ function saveVerdictsCsv(
   { lesson, rows: assignedRuns, submissions }: FileGroup,
   verdictsByRun: Verdict[][],
 ): void {
-  const heads = [
+  const headings = [
     texts.student,
     texts.file,
     texts.edited,
@@ -212,7 +213,7 @@ function saveVerdictsCsv(
     ...verdictsByRun.map((verdictsOfRun) => texts.verdicts[verdictsOfRun[submissionIndex].kind]),
     submission.writtenAt,
   ])
-  saveCsvTable(buildRunFileName(lesson.title, Date.now()), [heads, ...lines])
+  saveCsvTable(buildRunFileName(lesson.title, Date.now()), [headings, ...lines])
 }
 
 /** If a student has handed in several files, shows this one's date and whether it is the newest. */

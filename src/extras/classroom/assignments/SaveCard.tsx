@@ -26,13 +26,14 @@ const PREVIEW_URL_LIFETIME_MS = 60_000
 
 interface Props {
   position: LessonPosition
+  /** the runs that the assignment asks for */
   rows: readonly AssignmentRow[]
   results: RowResults
 }
 
 export function SaveCard({ position, rows, results }: Props) {
   const { lesson } = position
-  const [student, setStudent] = useStudentName()
+  const [studentName, setStudentName] = useStudentName()
   const { getAnswer } = useAnswers(lesson)
   const [savedMessage, setSavedMessage] = useState('')
   const nameInput = useRef<HTMLInputElement>(null)
@@ -44,7 +45,7 @@ export function SaveCard({ position, rows, results }: Props) {
   }, [shouldFocusName])
   const buildFile = () => {
     const handIn: HandIn = {
-      student: student.trim(),
+      student: studentName.trim(),
       writtenAt: new Date().toISOString(),
       lesson,
       runs: rows.flatMap(({ key }) => results.get(key) ?? []),
@@ -55,7 +56,7 @@ export function SaveCard({ position, rows, results }: Props) {
     })
   }
   const save = () => {
-    const fileName = buildRunFileName(`${student.trim()} ${lesson.title}`, Date.now())
+    const fileName = buildRunFileName(`${studentName.trim()} ${lesson.title}`, Date.now())
     downloadFile(`${fileName}.html`, buildFile())
     setSavedMessage(texts.saved(fileName))
   }
@@ -72,14 +73,14 @@ export function SaveCard({ position, rows, results }: Props) {
         autoComplete="name"
         maw={360}
         maxLength={MAX_STUDENT_NAME_LENGTH}
-        value={student}
-        onChange={({ currentTarget }) => setStudent(currentTarget.value)}
+        value={studentName}
+        onChange={({ currentTarget }) => setStudentName(currentTarget.value)}
       />
       <MissingItems
         position={position}
         rows={rows}
         results={results}
-        hasName={student.trim() !== ''}
+        hasName={studentName.trim() !== ''}
       />
       <Group gap={8}>
         <Button leftSection={<DownloadIcon size={14} />} onClick={save}>
@@ -101,8 +102,8 @@ export function SaveCard({ position, rows, results }: Props) {
 function MissingItems({ position, rows, results, hasName }: Props & { hasName: boolean }) {
   const { getAnswer } = useAnswers(position.lesson)
   const missingRunLabels = rows.filter(({ key }) => !results.has(key)).map(({ label }) => label)
-  const unansweredSteps = position.lesson.steps.flatMap(({ questions }, step) =>
-    questions.flatMap((question) => (getAnswer(question).trim() === '' ? [step] : [])),
+  const unansweredSteps = position.lesson.steps.flatMap(({ questions }, stepIndex) =>
+    questions.flatMap((question) => (getAnswer(question).trim() === '' ? [stepIndex] : [])),
   )
   if (hasName && missingRunLabels.length + unansweredSteps.length === 0)
     return <p>{texts.nothingMissing}</p>
@@ -115,14 +116,14 @@ function MissingItems({ position, rows, results, hasName }: Props & { hasName: b
         {unansweredSteps.length > 0 && (
           <li>
             {texts.noAnswers(unansweredSteps.length)}{' '}
-            {[...new Set(unansweredSteps)].map((step) => (
+            {[...new Set(unansweredSteps)].map((stepIndex) => (
               <button
-                key={step}
+                key={stepIndex}
                 type="button"
                 className="plain"
-                onClick={() => enterStep({ ...position, step })}
+                onClick={() => enterStep({ ...position, step: stepIndex })}
               >
-                {texts.inStep(step + 1)}
+                {texts.inStep(stepIndex + 1)}
               </button>
             ))}
           </li>

@@ -179,7 +179,7 @@ function ShardBar({ name, shard, maxCount, classNames, color }: ShardBarProps) {
     formatLargestClasses(shard, classNames, MAX_NAMED_CLASSES),
     dataset,
   )
-  const width = 100 / shard.length
+  const columnWidth = 100 / shard.length
   return (
     <svg
       className="shard-bar"
@@ -189,15 +189,15 @@ function ShardBar({ name, shard, maxCount, classNames, color }: ShardBarProps) {
       aria-label={label}
     >
       <title>{label}</title>
-      {shard.map((imageCount, label) => {
+      {shard.map((imageCount, classIndex) => {
         const height = (SHARD_BAR_HEIGHT * imageCount) / maxCount
         return (
           <rect
             // biome-ignore lint/suspicious/noArrayIndexKey: the index is the class
-            key={label}
-            x={label * width}
+            key={classIndex}
+            x={classIndex * columnWidth}
             y={SHARD_BAR_HEIGHT - height}
-            width={0.8 * width}
+            width={0.8 * columnWidth}
             height={height}
             style={{ fill: color }}
           />
@@ -211,9 +211,10 @@ function ShardBar({ name, shard, maxCount, classNames, color }: ShardBarProps) {
 function Sparkline({ values, name, color }: { values: number[]; name: string; color: string }) {
   if (values.length < 2) return <span className="sparkline" />
   const maxValue = Math.max(...values)
-  const span = Math.max(maxValue - Math.min(...values), 1e-9)
+  const valueRange = Math.max(maxValue - Math.min(...values), 1e-9)
   const points = values.map(
-    (value, i) => [(100 * i) / (values.length - 1), 1 + (18 * (maxValue - value)) / span] as const,
+    (value, i) =>
+      [(100 * i) / (values.length - 1), 1 + (18 * (maxValue - value)) / valueRange] as const,
   )
   const label = classTexts.loss(
     name,

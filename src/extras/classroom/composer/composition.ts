@@ -243,7 +243,8 @@ export function toLessonInput({
     ...(audience && { audience }),
     simulated,
     ...(controls.length > 0 && { controls }),
-    // GPUs round differently, so nobody could tell whether students have the right results.
+    // An assignment runs on the CPU. GPUs round differently, so nobody could tell whether students
+    // have the right results.
     steps: (isAssignment ? steps.map(pinToCpu) : steps).map((step) => toLessonStep(step, version)),
     ...(conclusion.trim() !== '' && { conclusion }),
   }
@@ -299,13 +300,15 @@ function findOverrides(
   overrides: SettingValues = {},
 ): SettingValues {
   const { values } = tryResolveConfig(parseChoices({ ...baseSettings, ...overrides }), { version })
-  const names = findDifferingPaths(parseChoices(config), values).map((path) => path.split('.')[0])
-  if (names.every((name) => name in overrides)) return overrides
+  const differingNames = findDifferingPaths(parseChoices(config), values).map(
+    (path) => path.split('.')[0],
+  )
+  if (differingNames.every((name) => name in overrides)) return overrides
   return findOverrides(
     config,
     baseSettings,
     version,
-    filterValues(config, (name) => name in overrides || names.includes(name)),
+    filterValues(config, (name) => name in overrides || differingNames.includes(name)),
   )
 }
 

@@ -60,10 +60,13 @@ export function averageOverSeeds(
   runs: Method['runs'],
   getResult: (evaluation: Evaluation) => number = ({ accuracy }) => accuracy,
 ): SeedsPoint[] {
-  const bySteps = new Map<number, Evaluation[]>()
+  const evaluationsByStep = new Map<number, Evaluation[]>()
   for (const evaluation of runs.flatMap(({ curve }) => curve))
-    bySteps.set(evaluation.step, [...(bySteps.get(evaluation.step) ?? []), evaluation])
-  return [...bySteps]
+    evaluationsByStep.set(evaluation.step, [
+      ...(evaluationsByStep.get(evaluation.step) ?? []),
+      evaluation,
+    ])
+  return [...evaluationsByStep]
     .filter(([, evaluations]) => evaluations.length === runs.length)
     .map(([step, evaluations]) => {
       const values = evaluations.map(getResult)
@@ -86,8 +89,8 @@ export function averageOverSeeds(
 }
 
 /**
- * The rows of a sweep's table. Trials of the tuning are left out, because they are evaluated on
- * other images.
+ * Returns a method for each row of a sweep's table. Trials of the tuning are left out, because they
+ * are evaluated on other images.
  */
 export function listSweepMethods({
   table,
@@ -105,14 +108,14 @@ export function listSweepMethods({
         ?.index ?? -1
     if (row >= 0 && run.purpose === 'result' && run.status === 'finished') runsByRow[row].push(run)
   }
-  const rules = table.flatMap(({ settings }) =>
+  const ruleTexts = table.flatMap(({ settings }) =>
     RULE_PATH in settings ? String(settings[RULE_PATH]) : [],
   )
   return table.map((row, i) => {
     const config = readRowConfig(row)
     // If only seeds vary, there is a single row without settings of its own.
     const name =
-      nameMethod(row.settings, rules) ||
+      nameMethod(row.settings, ruleTexts) ||
       (config ? nameMethod({ algorithm: config.algorithm.id }) : `row ${i + 1}`)
     return { name, config, runs: runsByRow[i] }
   })
@@ -188,7 +191,7 @@ export const getCommonProgressUnit = (methods: readonly Method[]): StepOrRound =
 
 export interface MethodFigure {
   figure: Figure
-  /** what stands below it in a paper */
+  /** the text below the figure in a paper */
   caption: string
   /** why curves have fewer points than expected, and what to do; null if they do not */
   note: string | null
@@ -231,19 +234,19 @@ export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisNa
 const SPARSE_CURVES_NOTE =
   'The averaged model was tested at some of the evaluations only. For whole curves, train with “Evaluate averaged model” (--evaluate-averaged) set to always.'
 /** Long curves are downsampled, but keep more points than this. */
-const MIN_THINNED_POINTS = 50
+const MIN_DOWNSAMPLED_POINTS = 50
 
 /** Tells whether a run's curve lacks more than a fifth of its evaluations. */
 const isSparse = ({ config, runs }: Method) =>
   config !== null &&
   runs.some(
-    ({ curve }) => curve.length < Math.min(MIN_THINNED_POINTS, 0.8 * countEvaluations(config)),
+    ({ curve }) => curve.length < Math.min(MIN_DOWNSAMPLED_POINTS, 0.8 * countEvaluations(config)),
   )
 
 /** Explains the lines and bands, for a caption. */
 function explainBands(methods: readonly Method[]): string {
-  const counts = [...new Set(methods.map(({ runs }) => runs.length))].sort((a, b) => a - b)
-  const [minSeeds, maxSeeds] = [counts[0], counts[counts.length - 1]]
+  const seedCounts = [...new Set(methods.map(({ runs }) => runs.length))].sort((a, b) => a - b)
+  const [minSeeds, maxSeeds] = [seedCounts[0], seedCounts[seedCounts.length - 1]]
   if (maxSeeds === 1) return 'Each line is a single run.'
   return `Lines are means over ${minSeeds === maxSeeds ? maxSeeds : `${minSeeds} to ${maxSeeds}`} seeds, and bands show one standard deviation.`
 }

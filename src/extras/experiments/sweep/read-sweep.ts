@@ -37,7 +37,7 @@ import {
 } from './as-typed.ts'
 import { parseYaml, type YamlDocument } from './bounded-yaml.ts'
 import { controlIds } from './controls.ts'
-import { isRuleNumber } from './rule-numbers.ts'
+import { isRuleNumberPath } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
 /** Reading stops after this many errors, because nobody reads more at once. */
@@ -56,7 +56,7 @@ const toFieldName = (writtenName: string) =>
 /** Returns a scalar as it was typed, because the name of a column may look like a number. */
 const getTypedText = (node: unknown) =>
   isScalar(node) ? stripQuotes(String(node.source ?? node.value)) : ''
-const isField = (name: string) => isChoosablePath(toSettingPath(name)) || isRuleNumber(name)
+const isField = (name: string) => isChoosablePath(toSettingPath(name)) || isRuleNumberPath(name)
 const isFieldOrSection = (name: string) => isField(name) || SECTION_NAMES.includes(name)
 const refersToUserData = (typed: string) =>
   Object.values(modalities).some(
@@ -322,7 +322,7 @@ class SweepReader {
     i: number,
   ): void {
     const [previousItem, item] = [items[i - 1], items[i]]
-    const isNumber = isRuleNumber(name) || parseFieldNumber(name, '0.5') !== null
+    const isNumber = isRuleNumberPath(name) || parseFieldNumber(name, '0.5') !== null
     if (!isNumber || !isScalar(item) || !this.areJoined(previousItem, item)) return
     const [whole, decimals] = [previousItem.source ?? '', item.source ?? '']
     // 0 is often a value of its own. The comma must be a decimal one only if the field does not

@@ -19,9 +19,12 @@ const defaultRule = String(
   flattenVariantFields(runFields).find(({ path }) => path === RULE_PATH)?.initial,
 )
 
-export const isRuleNumber = (path: string): boolean => path.startsWith(`${RULE_PATH}.`)
+export const isRuleNumberPath = (path: string): boolean => path.startsWith(`${RULE_PATH}.`)
 
-/** LaTeX has a backslash before some names. */
+/**
+ * Returns the settings path of a rule's constant. A name in LaTeX, such as `\beta`, loses its
+ * backslash.
+ */
 const toNumberPath = (name: string) => `${RULE_PATH}.${name.replace('\\', '')}`
 
 /**
@@ -57,9 +60,9 @@ export function listRuleSettings(
  */
 export function applyRuleNumbers(draft: Draft): Draft {
   const otherSettings = Object.fromEntries(
-    Object.entries(draft).filter(([path]) => !isRuleNumber(path)),
+    Object.entries(draft).filter(([path]) => !isRuleNumberPath(path)),
   )
-  const numbers = Object.entries(draft).filter(([path]) => isRuleNumber(path))
+  const numbers = Object.entries(draft).filter(([path]) => isRuleNumberPath(path))
   if (otherSettings['algorithm.id'] !== 'own-rule' || numbers.length === 0) return otherSettings
   const rule = String(otherSettings[RULE_PATH] ?? defaultRule)
   const assignedNames = listRuleNumbers(rule).map(({ name }) => name)

@@ -84,13 +84,13 @@ function toPythonLayer(
   const exportTensor = (
     { name }: { name: string },
     labShape = weights.get(name)?.shape ?? [],
-    order = [...labShape.keys()],
+    axisOrder = [...labShape.keys()],
   ) => ({
-    shape: order.map((axis) => labShape[axis]),
-    values: permuteAxes(weights.get(name)?.values ?? new Float32Array(), labShape, order),
+    shape: axisOrder.map((axis) => labShape[axis]),
+    values: permuteAxes(weights.get(name)?.values ?? new Float32Array(), labShape, axisOrder),
   })
   const call = `${submoduleName}(${x})`
-  const affine = 'scale' in layer && {
+  const affineTensors = 'scale' in layer && {
     weight: exportTensor(layer.scale),
     bias: exportTensor(layer.bias),
   }
@@ -132,7 +132,7 @@ function toPythonLayer(
     }
     case 'batch-norm': {
       const tensors = {
-        ...affine,
+        ...affineTensors,
         running_mean: exportTensor(layer.mean),
         running_var: exportTensor(layer.variance),
       }
@@ -148,13 +148,13 @@ function toPythonLayer(
       return {
         submodule: `${layer.op === 'evo-norm' ? 'EvoNorm' : 'nn.GroupNorm'}(${layer.groups}, ${shape[2]}, ${layer.epsilon})`,
         call,
-        tensors: { ...affine },
+        tensors: { ...affineTensors },
       }
     case 'layer-norm':
       return {
         submodule: `nn.LayerNorm(${layer.scale.size}, ${layer.epsilon})`,
         call,
-        tensors: { ...affine },
+        tensors: { ...affineTensors },
       }
     case 'tokens':
       return {
@@ -213,6 +213,7 @@ export function createTorchFiles(trainedModel: TrainedModel): Record<string, str
   const initLines: string[] = []
   const forwardLines: string[] = []
   const tensors: Tensor[] = []
+  // Node 0 is the input. In Python, the output of node i is the variable `xi`.
   for (const [i, node] of [...model.nodes.entries()].slice(1)) {
     const name = node.name.replace(/\W/g, '_')
     const inputs = node.inputs.map((input) => `x${input}`)

@@ -55,7 +55,7 @@ export function createPredictCommand(): Command {
         getModelModality(trainedModel).needsBackbone ? await embedImageFiles(files) : images,
         loadBackbone,
       )
-      const width = Math.max(...files.map(({ length }) => length))
+      const pathColumnWidth = Math.max(...files.map(({ length }) => length))
       for (const [i, path] of files.entries()) {
         const imageProbabilities = probabilities.subarray(
           i * classNames.length,
@@ -67,7 +67,7 @@ export function createPredictCommand(): Command {
         )
         const line = flags.json
           ? JSON.stringify({ file: path, class: name, probabilities: probabilityByClass })
-          : `${path.padEnd(width)}  ${text}`
+          : `${path.padEnd(pathColumnWidth)}  ${text}`
         process.stdout.write(`${line}\n`)
       }
     },
@@ -89,10 +89,10 @@ async function readUsableImages(
       `${describeTruncatedFiles(truncatedPositions.map((position) => paths[position]))}\n`,
     )
   if (unreadable.size === 0) return { files: [...paths], images }
-  const leftOut = [...unreadable]
+  const leftOutFiles = [...unreadable]
     .sort(([a], [b]) => a - b)
     .map(([position, reason]) => ({ file: paths[position], reason }))
-  for (const line of describeLeftOutFiles(leftOut)) process.stderr.write(`${line}\n`)
+  for (const line of describeLeftOutFiles(leftOutFiles)) process.stderr.write(`${line}\n`)
   process.exitCode = 1
   const readablePositions = [...paths.keys()].filter((position) => !unreadable.has(position))
   return {
@@ -111,10 +111,10 @@ function describeTopClasses(
   probabilities: ArrayLike<number>,
 ): { name: string; text: string } {
   const classes = classNames.map((name, label) => ({ name, probability: probabilities[label] }))
-  const [first, ...runnersUp] = classes.sort((a, b) => b.probability - a.probability)
+  const [topClass, ...runnersUp] = classes.sort((a, b) => b.probability - a.probability)
   return {
-    name: first.name,
-    text: `${formatClassProbability(first)}  (${runnersUp.slice(0, RUNNER_UP_COUNT).map(formatClassProbability).join(', ')})`,
+    name: topClass.name,
+    text: `${formatClassProbability(topClass)}  (${runnersUp.slice(0, RUNNER_UP_COUNT).map(formatClassProbability).join(', ')})`,
   }
 }
 

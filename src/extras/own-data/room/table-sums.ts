@@ -59,12 +59,12 @@ import {
 import { createNameLookup, type Table } from '../tables/table.ts'
 
 /** Long enough to open channels over a slow network. */
-const TIMEOUT_MS = 30_000
+const SUMS_TIMEOUT_MS = 30_000
 /**
  * Limits the JSON of all outlines together, and that of a layout. Both are in the room's shared
  * state, which must fit into one message.
  */
-const MAX_CHARACTERS = 160_000
+const MAX_JSON_CHARACTERS = 160_000
 /**
  * Frames that arrive before this tab has seen the request are buffered, within these limits for
  * each sender.
@@ -77,6 +77,7 @@ export interface RoomTables {
   tabs: (NamedOutline & { id: PeerId })[]
   /** what somebody has chosen, or else a guess; null if there is nothing to predict */
   choice: ColumnChoice | null
+  /** which tables have the chosen columns; its `members` are positions in `tabs` */
   match: TableMatch | null
   /**
    * whether secure aggregation is possible: there are enough tables, and all browsers have Web
@@ -134,7 +135,7 @@ export class TableSums {
       id === this.room.selfId ? [] : (presence.table ?? []),
     )
     const isTooLong =
-      outline !== null && JSON.stringify([outline, otherTables]).length > MAX_CHARACTERS
+      outline !== null && JSON.stringify([outline, otherTables]).length > MAX_JSON_CHARACTERS
     this.table = isTooLong ? null : table
     this.coordinator.updateAbout({
       table:
@@ -217,7 +218,8 @@ export class TableSums {
       )
     try {
       const layout = buildTableLayout(selection, await this.requestSums({ about: requestHash }))
-      if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(TOO_LONG_MESSAGE)
+      if (JSON.stringify(layout).length > MAX_JSON_CHARACTERS)
+        throw new RunRefused(TOO_LONG_MESSAGE)
       return await continueWith(layout, requestHash)
     } finally {
       this.coordinator.updateAbout({ asksSums: null })
@@ -230,7 +232,7 @@ export class TableSums {
     try {
       return await new Promise<bigint[]>((resolve, reject) => {
         const refuse = (reason: string) => reject(new RunRefused(reason))
-        const timer = setTimeout(() => refuse(this.describeTimeout()), TIMEOUT_MS)
+        const timer = setTimeout(() => refuse(this.describeTimeout()), SUMS_TIMEOUT_MS)
         const unsubscribe = this.coordinator.subscribe(() => {
           if (this.deriveRequest(this.room.selfId).about !== request.about)
             refuse('A tab, a table or a column has changed meanwhile. Try again.')
@@ -355,6 +357,7 @@ export class TableSums {
       createRosterChangedError: (number) => new RosterChanged(number),
     })
     const sums = Promise.resolve(contribution).then(async (ownSums) => {
+      // The exchange averages floats, so each large integer is split into small pieces (limbs).
       const values = splitSumsIntoLimbs(ownSums)
       await exchange.average([{ kind: 'evaluation', values }])
       return recoverSumsFromLimbs(values, members.length)
@@ -395,7 +398,7 @@ export class TableSums {
     const names = this.room
       .getState()
       .tabs.flatMap(({ id, name }) => (awaitedTabs.includes(id) ? [name] : []))
-    return `The tabs have not agreed on their columns within ${TIMEOUT_MS / 1000} seconds${names.length > 0 ? `; this one waited for ${names.join(', ')}` : ''}. Try again.`
+    return `The tabs have not agreed on their columns within ${SUMS_TIMEOUT_MS / 1000} seconds${names.length > 0 ? `; this one waited for ${names.join(', ')}` : ''}. Try again.`
   }
 }
 
@@ -418,7 +421,7 @@ async function crossValidateOwnTable(
   )
 }
 
-const TOO_LONG_MESSAGE = `The names of the columns and categories in this room are too long; allowed: ${MAX_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
+const TOO_LONG_MESSAGE = `The names of the columns and categories in this room are too long; allowed: ${MAX_JSON_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
 
 /** Created on first use, because only tabs that have a table or request sums take part. */
 export const getTableSums = createOncePerTab(

@@ -46,8 +46,8 @@ export class SweepForecast {
       doneImages += trainedImages
       remainingCoreSeconds += (images - trainedImages) * this.secondsPerImage(config.model)
     }
-    const threads = machines.reduce((sum, machine) => sum + machine.threads, 0)
-    const remainingMs = (1000 * remainingCoreSeconds) / threads
+    const threadCount = machines.reduce((sum, machine) => sum + machine.threads, 0)
+    const remainingMs = (1000 * remainingCoreSeconds) / threadCount
     return {
       fraction: totalImages > 0 ? doneImages / totalImages : 1,
       end: Number.isFinite(remainingMs) ? new Date(Date.now() + remainingMs) : null,
@@ -60,10 +60,12 @@ export class SweepForecast {
    */
   private secondsPerImage(model: string): number {
     const allMeasurements = [...this.measurements.values()]
-    const sameModel = allMeasurements.filter((measurement) => measurement.model === model)
+    const measurementsOfModel = allMeasurements.filter((measurement) => measurement.model === model)
     let seconds = 0
     let images = 0
-    for (const measurement of sameModel.length > 0 ? sameModel : allMeasurements) {
+    for (const measurement of measurementsOfModel.length > 0
+      ? measurementsOfModel
+      : allMeasurements) {
       seconds += measurement.coreSeconds
       images += measurement.images
     }

@@ -71,15 +71,15 @@ export const renderFactsTable = (facts: Facts): string =>
 
 /** A table whose first column names the rows. */
 export function renderTextTable(
-  heads: readonly string[],
+  headings: readonly string[],
   rows: readonly (readonly string[])[],
 ): string {
-  const head = heads.map((name) => `<th scope="col">${escapeText(name)}</th>`).join('')
+  const headingCells = headings.map((name) => `<th scope="col">${escapeText(name)}</th>`).join('')
   const body = rows.map(
     ([name, ...cells]) =>
-      `<tr><th scope="row">${escapeText(name)}</th>${cells.map((cell) => `<td>${escapeText(cell)}</td>`).join('')}</tr>`,
+      `<tr><th scope="row">${escapeText(name)}</th>${cells.map((cellText) => `<td>${escapeText(cellText)}</td>`).join('')}</tr>`,
   )
-  return `<div class="wide"><table class="text"><thead><tr>${head}</tr></thead><tbody>${body.join('')}</tbody></table></div>`
+  return `<div class="wide"><table class="text"><thead><tr>${headingCells}</tr></thead><tbody>${body.join('')}</tbody></table></div>`
 }
 
 /**
@@ -87,17 +87,20 @@ export function renderTextTable(
  * them.
  */
 export function renderHeatTable(
-  rows: readonly string[],
+  rowNames: readonly string[],
   columns: readonly { name: string; values: readonly number[] }[],
   formatValue: (value: number) => string,
   maxValue: number,
 ): string {
-  const heads = columns.map(({ name }) => `<th scope="col">${escapeText(name)}</th>`).join('')
-  const cell = (value: number) =>
-    `<td class="figure" style="background:rgba(66,99,235,${(0.5 * Math.sqrt(Math.max(0, value) / maxValue || 0)).toFixed(2)})">${escapeText(formatValue(value))}</td>`
-  const body = rows.map(
+  const headingCells = columns
+    .map(({ name }) => `<th scope="col">${escapeText(name)}</th>`)
+    .join('')
+  const getOpacity = (value: number) => 0.5 * Math.sqrt(Math.max(0, value) / maxValue || 0)
+  const renderCell = (value: number) =>
+    `<td class="figure" style="background:rgba(66,99,235,${getOpacity(value).toFixed(2)})">${escapeText(formatValue(value))}</td>`
+  const body = rowNames.map(
     (name, i) =>
-      `<tr><th scope="row">${escapeText(name)}</th>${columns.map(({ values }) => cell(values[i] ?? Number.NaN)).join('')}</tr>`,
+      `<tr><th scope="row">${escapeText(name)}</th>${columns.map(({ values }) => renderCell(values[i] ?? Number.NaN)).join('')}</tr>`,
   )
-  return `<div class="wide"><table class="heat"><thead><tr><th scope="col">class</th>${heads}</tr></thead><tbody>${body.join('')}</tbody></table></div>`
+  return `<div class="wide"><table class="heat"><thead><tr><th scope="col">class</th>${headingCells}</tr></thead><tbody>${body.join('')}</tbody></table></div>`
 }

@@ -77,18 +77,18 @@ export async function readPackedImages(
   const usedLabels = new Set(
     parts.flatMap(({ labels }) => labels).filter((label) => label !== null),
   )
-  const names = [
+  const usedClassNames = [
     ...new Set([
       ...parts.flatMap(({ classNames = [] }) => classNames),
       ...[...usedLabels].sort(compareNames),
     ]),
   ].filter((name) => usedLabels.has(name))
-  if (names.length < 2 || names.length > MAX_CLASSES)
+  if (usedClassNames.length < 2 || usedClassNames.length > MAX_CLASSES)
     throw new LabError(
       'dataset',
-      `${folder} has ${names.length} classes (${formatNameList(names) || 'no labeled images'}); allowed: 2 to ${MAX_CLASSES}`,
+      `${folder} has ${usedClassNames.length} classes (${formatNameList(usedClassNames) || 'no labeled images'}); allowed: 2 to ${MAX_CLASSES}`,
     )
-  const overlongName = names.find(({ length }) => length > MAX_CLASS_NAME_LENGTH)
+  const overlongName = usedClassNames.find(({ length }) => length > MAX_CLASS_NAME_LENGTH)
   if (overlongName)
     throw new LabError(
       'dataset',
@@ -96,11 +96,16 @@ export async function readPackedImages(
     )
   const extents = parts.flatMap(({ extent }) => extent ?? [])
   const { range, note } = inferPixelRange(extents)
-  return { parts, names, range, notes: extents.length > 0 ? [...notes, note] : notes }
+  return {
+    parts,
+    names: usedClassNames,
+    range,
+    notes: extents.length > 0 ? [...notes, note] : notes,
+  }
 }
 
 /** Hugging Face stores a split in numbered files, whose names may end with a hash. */
-const NUMBERED_FILE = /-\d{5}-of-\d{5}/
+const NUMBERED_FILE_PATTERN = /-\d{5}-of-\d{5}/
 
 /**
  * Returns the path without its split, so that `train/7.npz` and `test/7.npz` have the same owner.
@@ -120,35 +125,39 @@ async function readParts(
   const chosenFiles = (splitFiles.length > 0 ? splitFiles : packedFiles).toSorted((a, b) =>
     compareNames(a.path, b.path),
   )
-  const files = chosenFiles.map(({ path }) => path)
-  const format = getExtension(files[0])
-  if (ownersColumn !== undefined && !['.parquet', '.npz'].includes(format))
+  const chosenPaths = chosenFiles.map(({ path }) => path)
+  const extension = getExtension(chosenPaths[0])
+  if (ownersColumn !== undefined && !['.parquet', '.npz'].includes(extension))
     throw new LabError(
       'dataset',
-      `owners: got ${quoteValue(ownersColumn)}; allowed: a column of Parquet or an array of .npz, and ${files[0]} is neither`,
+      `owners: got ${quoteValue(ownersColumn)}; allowed: a column of Parquet or an array of .npz, and ${chosenPaths[0]} is neither`,
     )
   const mayHaveFilePerOwner =
-    options.areFilesOwners && ownersColumn === undefined && format !== '.json'
+    options.areFilesOwners && ownersColumn === undefined && extension !== '.json'
   const hasFilePerOwner =
     mayHaveFilePerOwner &&
-    new Set(files.map(toOwnerName)).size > 1 &&
-    files.every((file) => getExtension(file) === format && !NUMBERED_FILE.test(file))
-  if (!hasFilePerOwner) checkSingleDataset(folder, files)
-  const readFile = await readerLoaders[format]()
-  const reserve = createMemoryBudget(limits)
+    new Set(chosenPaths.map(toOwnerName)).size > 1 &&
+    chosenPaths.every(
+      (file) => getExtension(file) === extension && !NUMBERED_FILE_PATTERN.test(file),
+    )
+  if (!hasFilePerOwner) checkSingleDataset(folder, chosenPaths)
+  const readFile = await readerLoaders[extension]()
+  const reserveMemory = createMemoryBudget(limits)
   const parts: Part[] = []
   for (const source of chosenFiles) {
     const file = source.path
-    const fileParts = await readFile(source, reserve, ownersColumn).catch((cause: unknown) => {
-      if (cause instanceof LabError && cause.message.includes(file)) throw cause
-      throw new LabError(
-        'dataset',
-        `${file} ${cause instanceof TextError ? cause.message : `cannot be read (${getErrorMessage(cause)})`}`,
-        {
-          cause,
-        },
-      )
-    })
+    const fileParts = await readFile(source, reserveMemory, ownersColumn).catch(
+      (cause: unknown) => {
+        if (cause instanceof LabError && cause.message.includes(file)) throw cause
+        throw new LabError(
+          'dataset',
+          `${file} ${cause instanceof TextError ? cause.message : `cannot be read (${getErrorMessage(cause)})`}`,
+          {
+            cause,
+          },
+        )
+      },
+    )
     for (const part of fileParts) {
       const owners = hasFilePerOwner
         ? new Array(part.labels.length).fill(toOwnerName(file))
@@ -157,12 +166,12 @@ async function readParts(
     }
   }
   // A file with several splits is a whole data set, so any other file must belong to another one.
-  if (!hasFilePerOwner && files.length > 1 && parts.length > files.length)
-    checkSingleDataset(folder, files, /* isKnownToBeMixed */ true)
+  if (!hasFilePerOwner && chosenPaths.length > 1 && parts.length > chosenPaths.length)
+    checkSingleDataset(folder, chosenPaths, /* isKnownToBeMixed */ true)
   const isLabeled = ({ labels }: Part) => labels.some((label) => label !== null)
   const describeLeftOut = (paths: readonly string[], reason: string) =>
     paths.length > 0 ? [`Left out ${formatNameList(paths)}, ${reason}`] : []
-  const usedPaths = new Set(files)
+  const usedPaths = new Set(chosenPaths)
   const notes = [
     ...parts.flatMap((part) => part.notes),
     ...(hasFilePerOwner ? ['Each file has the images of one owner'] : []),
@@ -188,7 +197,7 @@ function checkSingleDataset(
   isKnownToBeMixed = false,
 ): void {
   const toNamePattern = (file: string) => {
-    const [words] = file.split(NUMBERED_FILE)
+    const [words] = file.split(NUMBERED_FILE_PATTERN)
     return `${words.split(/[^a-z]+/i).filter((word) => word && !isSplitName(word))} ${getExtension(file)}`
   }
   const foreignFile = isKnownToBeMixed

@@ -58,8 +58,8 @@ const TRY_IT_KEY = ''
 function ImageCountTable() {
   const room = useLab((state) => state.room)
   const { classes } = room
-  const friends = listSimulatedFriends(room)
-  const tabs = [...room.tabs, ...friends].sort((a, b) => Number(b.self) - Number(a.self))
+  const simulatedFriends = listSimulatedFriends(room)
+  const tabs = [...room.tabs, ...simulatedFriends].sort((a, b) => Number(b.self) - Number(a.self))
   const countsByTab = tabs.map(({ pictures }) =>
     classes.map(({ key }) => pictures.find((other) => other.key === key)?.count ?? 0),
   )
@@ -93,8 +93,10 @@ function ImageCountTable() {
           title: (row: number) => words.countCell(rows[row].name, rows[row].counts[label], name),
         }))}
       />
-      {friends.length > 0 && (
-        <p className="dim">{words.friendsHelp(friends.map(({ className }) => className))}</p>
+      {simulatedFriends.length > 0 && (
+        <p className="dim">
+          {words.friendsHelp(simulatedFriends.map(({ className }) => className))}
+        </p>
       )}
     </Card>
   )

@@ -26,7 +26,7 @@ import {
 } from './own-texts.ts'
 import { ownTextTexts as words } from './texts.ts'
 
-const TEXT_FILES = '.txt,.md,.zip,text/plain,text/markdown,application/zip'
+const ACCEPTED_FILE_TYPES = '.txt,.md,.zip,text/plain,text/markdown,application/zip'
 
 /** Adds files, and logs the problems as one message, because only one is on screen at a time. */
 export async function addTextFilesAndLog(files: readonly File[]): Promise<void> {
@@ -47,9 +47,9 @@ export function OwnTextsCard({ shardView }: SlotProps['shards']) {
 
 function TextInputs() {
   const ownTexts = useOwnTexts()
-  const passages = useMemo(() => countPassages(ownTexts), [ownTexts])
-  const workers = useLab(countSimulatedWorkers)
-  const minPassages = MIN_EXAMPLES * (workers ?? 1)
+  const passageCount = useMemo(() => countPassages(ownTexts), [ownTexts])
+  const simulatedWorkerCount = useLab(countSimulatedWorkers)
+  const minPassages = MIN_EXAMPLES * (simulatedWorkerCount ?? 1)
   return (
     <Stack gap={8}>
       <Textarea
@@ -84,7 +84,7 @@ function TextInputs() {
       <Group gap="6px 10px">
         <FileButton
           multiple
-          accept={TEXT_FILES}
+          accept={ACCEPTED_FILE_TYPES}
           onChange={addTextFilesAndLog}
           inputProps={{ 'aria-label': words.filesLabel }}
         >
@@ -102,9 +102,11 @@ function TextInputs() {
         <span className="dim">{words.dropHint}</span>
       </Group>
       <p role="status">
-        <strong>{words.passageCount(passages)}</strong>{' '}
-        {passages < minPassages && words.needed(minPassages)}{' '}
-        {workers !== null ? words.shared(workers) : passages < minPassages && words.onlyWatching}
+        <strong>{words.passageCount(passageCount)}</strong>{' '}
+        {passageCount < minPassages && words.needed(minPassages)}{' '}
+        {simulatedWorkerCount !== null
+          ? words.shared(simulatedWorkerCount)
+          : passageCount < minPassages && words.onlyWatching}
       </p>
       <p className="dim">{words.private}</p>
     </Stack>

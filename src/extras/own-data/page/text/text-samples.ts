@@ -19,9 +19,10 @@ import { generateTextInThread } from '../threads.ts'
 import { writingTexts } from './texts.ts'
 
 /**
- * Returns the prompt, which is the same for all samples of a run, so that they can be compared.
- * With a canary, it is the canary's prefix, so that the model may reveal the code. For the users'
- * own texts, which can be about anything, it is empty.
+ * Returns the prompt, which is the same for all samples of a run, so that they can be compared. A
+ * canary (the setting `secret`) is a sentence with a secret code that is planted in the training
+ * text. With one, the prompt is its prefix, so that the model may reveal the code. For the users'
+ * own texts, which can be about anything, the prompt is empty.
  */
 const choosePrompt = ({ dataset, secret }: RunConfig) =>
   parseCanary(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
@@ -39,8 +40,8 @@ const PAUSE_FACTOR = 9
  * Starts generating the samples. A hidden page waits until it is shown again. If evaluations come
  * faster than samples can be generated, some are skipped, but never the last one.
  */
-export function startTextSampling(writeText = generateTextInThread): void {
-  let isWriting = false
+export function startTextSampling(generateText = generateTextInThread): void {
+  let isGenerating = false
   /** The models of the latest sample, even if it failed. */
   let sampledModels: ShownModels | null = null
   let pausedUntilMs = 0
@@ -57,7 +58,7 @@ export function startTextSampling(writeText = generateTextInThread): void {
       !run ||
       run.id !== modelsRunId ||
       !isText(run.config.dataset) ||
-      isWriting ||
+      isGenerating ||
       document.hidden
     )
       return
@@ -68,7 +69,7 @@ export function startTextSampling(writeText = generateTextInThread): void {
       timer = setTimeout(generateNextSample, pausedUntilMs - startMs)
       return
     }
-    isWriting = true
+    isGenerating = true
     sampledModels = latestModels
     const beginning = choosePrompt(run.config)
     const generateSample = async (weights: Float32Array) => {
@@ -81,7 +82,7 @@ export function startTextSampling(writeText = generateTextInThread): void {
         seed: SEED,
         maxCharacters: SAMPLE_CHARACTERS,
       }
-      const exposure = await writeText(request, (word) => {
+      const exposure = await generateText(request, (word) => {
         text += word
       })
       return { text, exposure }
@@ -107,7 +108,7 @@ export function startTextSampling(writeText = generateTextInThread): void {
     }
     const endMs = performance.now()
     pausedUntilMs = endMs + PAUSE_FACTOR * (endMs - startMs)
-    isWriting = false
+    isGenerating = false
     void generateNextSample()
   }
   useInsight.subscribe(

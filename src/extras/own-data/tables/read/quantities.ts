@@ -6,16 +6,17 @@
 import { findConversionFactor } from '../units.ts'
 import { type CellFormat, isNumberFormat, parseCell } from './cells.ts'
 
-const QUANTITY =
+/** Captures a number, perhaps with a currency sign and groups of digits, and the unit after it. */
+const QUANTITY_PATTERN =
   /^(\p{Sc}?[+\-−]?[\d.,]*\d(?:\s\d{3}[\d.,]*)*)\s?([\p{L}°℃℉‰/㎀-㏟][\p{L}°²³/. ]{0,15}[23]?)$/u
 /**
  * These suffixes multiply a number, so they cannot be the unit of plain numbers in the same column.
  */
-const MULTIPLIER = /^(?:[kKMB]|bn|[Mm]io\.?|million|thousand|[Ll]akhs?|Cr)$/
+const MULTIPLIER_PATTERN = /^(?:[kKMB]|bn|[Mm]io\.?|million|thousand|[Ll]akhs?|Cr)$/
 /** With more distinct suffixes, the cells are addresses or codes. */
 const MAX_UNITS = 16
 /** Share of the quantities that must have one unit, or be convertible to it. */
-const MIN_SHARE = 0.9
+const MIN_CONVERTIBLE_SHARE = 0.9
 
 export class QuantityCollector {
   private readonly units: {
@@ -26,13 +27,14 @@ export class QuantityCollector {
   }[] = []
   private hasTooManyUnits = false
 
-  add(row: number, word: string): void {
-    const [, digits, name] = (this.hasTooManyUnits ? null : QUANTITY.exec(word)) ?? []
-    if (name === undefined) return
+  add(row: number, cellText: string): void {
+    const [, digits, unitName] =
+      (this.hasTooManyUnits ? null : QUANTITY_PATTERN.exec(cellText)) ?? []
+    if (unitName === undefined) return
     const { format, value } = parseCell(digits)
     if (!isNumberFormat(format)) return
-    const unit = this.units.find((knownUnit) => knownUnit.name === name) ?? {
-      name,
+    const unit = this.units.find((knownUnit) => knownUnit.name === unitName) ?? {
+      name: unitName,
       rows: [],
       formats: [],
       values: [],
@@ -58,14 +60,14 @@ export class QuantityCollector {
       .sort((a, b) => b.rows.length - a.rows.length || (a.name < b.name ? -1 : 1))
     const convertibleUnits = sortedUnits.flatMap((unit) => {
       const factor = findConversionFactor(unit.name, sortedUnits[0].name)
-      return factor === null || (numberCount > 0 && MULTIPLIER.test(unit.name))
+      return factor === null || (numberCount > 0 && MULTIPLIER_PATTERN.test(unit.name))
         ? []
         : [{ ...unit, factor }]
     })
     const quantityCount = convertibleUnits.reduce((total, { rows }) => total + rows.length, 0)
     // The quantities must also be at least a quarter as many as the plain numbers. If they are
     // fewer, the plain numbers may be in another unit.
-    return quantityCount >= MIN_SHARE * wordCount && 4 * quantityCount >= numberCount
+    return quantityCount >= MIN_CONVERTIBLE_SHARE * wordCount && 4 * quantityCount >= numberCount
       ? convertibleUnits
       : []
   }
