@@ -67,19 +67,20 @@ process.stdout.write('', () => process.exit())
  * `npm install --omit=optional`, or because few people need them.
  */
 function explainMissingPackage(error: Error & { code?: string }): string | null {
-  const name =
+  const packageName =
     error.code === 'ERR_MODULE_NOT_FOUND' &&
     /Cannot find package '([^']+)'/.exec(error.message)?.[1]
-  if (!isPackage || !name) return null
+  if (!isPackage || !packageName) return null
   const { optionalDependencies, devDependencies } = JSON.parse(
     readFileSync(path.join(projectFolder, 'package.json'), 'utf8'),
   )
-  const version = { ...devDependencies, ...optionalDependencies }[name]?.replace('^', '@') ?? ''
+  const versionSuffix =
+    { ...devDependencies, ...optionalDependencies }[packageName]?.replace('^', '@') ?? ''
   // The package must be installed where the lab is. Only a global installation has no package.json
   // there.
   const installingProject = path.resolve(projectFolder, '../..')
   const locationFlag = existsSync(path.join(installingProject, 'package.json'))
     ? `--prefix ${quoteShellWord(installingProject)}`
     : '--global'
-  return `this needs the package ${name}, which is not installed. To add it: npm install ${locationFlag} ${name}${version}`
+  return `this needs the package ${packageName}, which is not installed. To add it: npm install ${locationFlag} ${packageName}${versionSuffix}`
 }

@@ -74,6 +74,7 @@ export interface ShownRoom extends ExtraPlan {
   isHome: boolean
   /** why the room is not open, or what happened last */
   message: string
+  /** whether only the host can change what all tabs see and train */
   locked: boolean
   /** whether tabs that enter the room during a run join that run */
   latecomers: boolean

@@ -1,7 +1,8 @@
 /*
  * The toy *race* on the start page: a tiny model learns drawn shapes twice, once with workers that
- * train alone and once with gossip. It plays a recording until the user starts a live race. The
- * slider sets the label skew.
+ * train alone and once `together`, with gossip. It plays a recording until the user starts a live
+ * race. The slider sets the label skew, by choosing one of the Dirichlet parameters in
+ * `RACE_ALPHAS`.
  */
 
 import { Box, Button, Slider } from '@mantine/core'
@@ -44,7 +45,7 @@ function getInitialSliderPosition(): number {
 }
 
 export default function ToyRace() {
-  const [sliderPosition, setPosition] = useState(getInitialSliderPosition)
+  const [sliderPosition, setSliderPosition] = useState(getInitialSliderPosition)
   const alpha = RACE_ALPHAS[sliderPosition]
   const shards = useRaceShards(alpha)
   const testImages = useTestImages()
@@ -72,7 +73,7 @@ export default function ToyRace() {
           min={0}
           max={RACE_ALPHAS.length - 1}
           value={sliderPosition}
-          onChange={setPosition}
+          onChange={setSliderPosition}
           disabled={liveRace.isActive}
           thumbLabel={texts.slider}
           thumbValueText={describeSliderPosition(sliderPosition)}

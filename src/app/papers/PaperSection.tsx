@@ -53,6 +53,7 @@ export function PaperSection({ id, verdict, children }: Props) {
 function Sources({ id }: { id: PaperId }) {
   const { algorithms, experiments, scene } = papers[id]
   const labCommand = useLab(({ signaling }) => signaling.command) ?? 'node scripts/lab.mjs'
+  // The scale `night` is a shortened version of an experiment.
   const commands = experiments.map((name) => `${labCommand} paper ${name} --scale night`)
   return (
     <div className="paper-sources">

@@ -147,7 +147,7 @@ export class RunCoordinator implements Run {
     return this.worker.runId !== null && this.plan.run?.workers[worker]?.id === this.room.selfId
   }
 
-  /** Whether a tab has a worker in the run, and so may send frames to this one. */
+  /** Whether a tab has a worker in the run, and so may send training vectors to this one. */
   isWorker(id: PeerId): boolean {
     return this.plan.run?.workers.some((worker) => worker.id === id) ?? false
   }
@@ -158,10 +158,11 @@ export class RunCoordinator implements Run {
     const otherTabs = this.room
       .getState()
       .tabs.filter(({ id }) => id !== this.room.selfId && workerIds.has(id))
-    const findMachine = ({ browser, computer }: About) => browser ?? computer
-    const ownMachine = findMachine(this.about)
+    const getBrowserOrComputerId = ({ browser, computer }: About) => browser ?? computer
+    const ownMachineId = getBrowserOrComputerId(this.about)
     const localTabs = otherTabs.filter(
-      ({ about }) => ownMachine && findMachine(this.fields.readAbout(about)) === ownMachine,
+      ({ about }) =>
+        ownMachineId && getBrowserOrComputerId(this.fields.readAbout(about)) === ownMachineId,
     )
     return 1 + localTabs.length
   }

@@ -116,18 +116,19 @@ export class MetricsRelay {
   receive(from: PeerId, runId: string, events: readonly unknown[]): void {
     const { run: status } = readRoomPlan(this.room.getState())
     if (status?.run !== runId) return
-    const ownWorker = findWorkerNumber(status, this.room.selfId)
-    const sender = findWorkerNumber(status, from)
+    const ownRank = findWorkerNumber(status, this.room.selfId)
+    const senderRank = findWorkerNumber(status, from)
     const parsedEvents = readEvents(status, events)
     // A tab may report only its own worker; the host passes on the reports of all.
-    const isAllowedFromSender = (event: MetricEvent) => !this.room.isHost || event.rank === sender
+    const isAllowedFromSender = (event: MetricEvent) =>
+      !this.room.isHost || event.rank === senderRank
     const hasHostJustChanged = performance.now() - this.becameHostAtMs < HOST_CHANGE_GRACE_MS
     if (!parsedEvents || !(hasHostJustChanged || parsedEvents.every(isAllowedFromSender)))
       return this.room.banPeer(from, 'it sent metrics that cannot be')
     const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
     this.recordSteps(runId, acceptedEvents)
     this.notifyHandlers(
-      acceptedEvents.filter((event) => event.rank !== ownWorker || this.isTakenFromHost(event)),
+      acceptedEvents.filter((event) => event.rank !== ownRank || this.isTakenFromHost(event)),
     )
     if (this.room.isHost) this.queueForSending(acceptedEvents)
   }
@@ -139,10 +140,8 @@ export class MetricsRelay {
     const { run: status } = readRoomPlan(state)
     // After a change of host, the events wait until the channel to the new host is open.
     if (!status || !state.hostId || !this.room.isConnectedTo([state.hostId])) return
-    const ownWorker = findWorkerNumber(status, state.selfId)
-    const events = this.outbox
-      .splice(0)
-      .filter(({ rank }) => this.room.isHost || rank === ownWorker)
+    const ownRank = findWorkerNumber(status, state.selfId)
+    const events = this.outbox.splice(0).filter(({ rank }) => this.room.isHost || rank === ownRank)
     for (const message of splitIntoMessages(status.run, events)) {
       if (this.room.isHost) this.room.broadcast(message)
       else this.room.send(state.hostId, message)
@@ -230,14 +229,14 @@ export function readEvents(
     return null
   // Entries for classes that the run does not have are cut off. They are no reason to refuse the
   // event, because a host of an older version relays them unchecked.
-  const classes = resolveInputFormat(config).classNames.length
+  const classCount = resolveInputFormat(config).classNames.length
   return events.map((event) =>
     event.type === 'evaluation'
       ? {
           ...event,
-          classAccuracy: event.classAccuracy.slice(0, classes),
-          classSupport: event.classSupport?.slice(0, classes) ?? null,
-          averagedClassAccuracy: event.averagedClassAccuracy?.slice(0, classes) ?? null,
+          classAccuracy: event.classAccuracy.slice(0, classCount),
+          classSupport: event.classSupport?.slice(0, classCount) ?? null,
+          averagedClassAccuracy: event.averagedClassAccuracy?.slice(0, classCount) ?? null,
         }
       : event,
   )

@@ -20,8 +20,8 @@ export interface Run {
   stepRound(): Promise<void> | void
   stop(): Promise<void> | void
   /**
-   * Passes all workers between two rounds to `write`. Training waits until it is done, and then
-   * continues if it was not paused before.
+   * Passes the states of all workers, taken between two rounds, to `write`. Training waits until
+   * `write` is done, and then continues if it was not paused before.
    */
   save(write: (workers: SimulatedWorkerState[]) => Promise<void>): Promise<void>
 }

@@ -244,8 +244,8 @@ const emptyReport = {
 }
 
 /**
- * Orders what has changed in the plan. A worker gets no orders before it is ready and in the
- * roster.
+ * Turns the changes in the plan into orders for the training thread. A worker gets no orders before
+ * it is ready and in the roster.
  */
 function forwardChanges(state: StateInRun, status: RunStatus, context: Context): WorkerTransition {
   if (state.name === 'preparing' || state.name === 'linking' || !isMember(status, context))
@@ -266,7 +266,7 @@ function forwardChanges(state: StateInRun, status: RunStatus, context: Context):
   if (status.roster.number > state.lastOrders.roster) {
     orders.push({ type: 'roster', roster: status.roster, message: status.message })
     lastOrders.roster = status.roster.number
-    // A new roster ends the round whose frames were lost with the link.
+    // A new roster ends the round whose messages were lost with the link.
     nextState.hasLostLink = false
   }
   if (state.name === 'ready' && status.phase !== 'preparing') {
@@ -347,7 +347,8 @@ function checkLinks(
   }
   if (!isLinked) return { ...state, hasLostLink: isMember(state.status, context) }
   if (!state.hasLostLink) return state
-  // The frames that were on their way are gone, so the current round could never end.
+  // The frames (messages between workers) that were on their way are gone, so the current round
+  // could never end.
   return requestNewRoster(
     { ...state, hasLostLink: false },
     'its connection to another worker was lost, and is back.',

@@ -19,7 +19,7 @@ import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { TrainingFacts } from '../worker/types.ts'
 import type { Faults } from './fault-injection.ts'
 
-/** Commands from the page to its training worker. Buffers are transferred. */
+/** Commands from the page to its training thread. Buffers are transferred. */
 export type WorkerCommand =
   /**
    * Load data, build model and backend, and listen for frames of this run. The answer is `ready` or
@@ -31,6 +31,7 @@ export type WorkerCommand =
       config: RunConfig
       roster: Roster
       self: PeerId
+      /** The index of this tab's worker among the workers of the run. */
       worker: number
       /**
        * The worker joins a run under way. `roster` then contains only this worker, which starts to
@@ -45,6 +46,7 @@ export type WorkerCommand =
       /** Whether `ready` must say how long a gradient step takes. */
       measuresSpeed?: boolean
       evaluatesAtStart?: boolean
+      /** The bytes that a returning worker has already sent in this run. */
       sentBefore?: TrainerOptions['sentBefore']
       /** The number of the run's workers on this computer, including this one. */
       localTabs: number
@@ -100,7 +102,7 @@ export type WorkerCommand =
   /** Use at most this many CPU cores, from the next run on. */
   | { type: 'cores'; maxCount: number }
 
-/** Events from the training worker to its page. */
+/** Events from the training thread to its page. */
 export type WorkerEvent =
   /** The backend that `auto` chooses in this browser. Sent once after the start. */
   | { type: 'hello'; backend: BackendChoice }
@@ -126,8 +128,8 @@ export type WorkerEvent =
   /** The run could not be stored. This is sent only once, and training goes on. */
   | { type: 'unstored'; run: string; message: string }
   /**
-   * This worker's device was lost and has been replaced. The members need a new roster to repair
-   * their trackers and other common state.
+   * This worker's compute device, such as its GPU, was lost and has been replaced. The members need
+   * a new roster to repair their gradient trackers and other common state.
    */
   | { type: 'renewRoster'; run: string; message: string }
   /** This worker has been waiting long for others; null when the wait is over. */

@@ -32,6 +32,7 @@ export function getRunPartition(
     sizeAlpha,
   } = config
   const { variesTinyShards, balancesGroups } = getRunBehavior(config)
+  // The number of shards. `clients` is 0 unless the run simulates clients, which then get one each.
   const workers = clients || config.workers
   const key = JSON.stringify([
     trainImages,

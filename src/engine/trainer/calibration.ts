@@ -61,7 +61,7 @@ export async function calibrate(parts: CalibrationParts, parameters: Vector): Pr
         moments,
       )
       const means = moments.computeMeans()
-      // The statistics of a personal layer belong to this worker alone.
+      // A personal layer is never shared, so its statistics belong to this worker alone.
       if (layer.mean.group !== 'personal') await parts.average(means)
       const channels = layer.mean.size
       for (let c = 0; c < channels; c++) {
@@ -80,7 +80,9 @@ export async function calibrate(parts: CalibrationParts, parameters: Vector): Pr
 
 /** A BatchNorm, and the model's state with the new statistics of all layers before it. */
 interface CalibratedLayer {
+  /** The index of the node whose output this layer normalizes. */
   inputNode: number
+  /** The offset of this layer's running mean in the model's state, which identifies the layer. */
   meanOffset: number
   statistics: Float32Array
 }
@@ -117,15 +119,15 @@ function prepareOnCpu(
     .slice(0, pausedCount)
     .flatMap((batch) => beginPass?.(parameters, batch) ?? [])
   return async ({ inputNode, meanOffset, statistics }, moments) => {
-    for (const continueTo of pausedPasses) {
+    for (const continuePassTo of pausedPasses) {
       await yieldToMessages()
-      moments.add(await continueTo(meanOffset))
+      moments.add(await continuePassTo(meanOffset))
     }
-    const prefix = truncateModel(model, inputNode)
+    const modelUpToLayer = truncateModel(model, inputNode)
     await addOutputs(
       moments,
       backend,
-      { model: prefix, parameters, statistics },
+      { model: modelUpToLayer, parameters, statistics },
       batches.slice(pausedCount),
     )
   }

@@ -19,7 +19,7 @@ const SHARED_GROUP = undefined
 
 /**
  * Returns a function that fine-tunes a copy of the model, passes it to `test`, and then restores
- * the worker's statistics.
+ * the worker's BatchNorm statistics.
  */
 export const createFineTuning =
   (
@@ -32,13 +32,13 @@ export const createFineTuning =
     // The algorithm has only the shared tensors. Fine-tuning also trains the *personal* ones, which
     // a worker never sends.
     const runner = personal?.fullRunner ?? sharedRunner
-    const start = personal?.join(algorithm.model) ?? algorithm.model
+    const startParameters = personal?.join(algorithm.model) ?? algorithm.model
     const { model, space, state } = runner
     const { fineTuneSteps: steps, fineTuneRate, learningRate } = config
     const originalStatistics = await state?.read()
     const memory = new Memory(space)
     try {
-      const x = memory.vector('model', start)
+      const x = memory.vector('model', startParameters)
       const g = memory.scratch()
       const takeStep = createLocalOptimizer(
         config,
@@ -63,7 +63,7 @@ export const createFineTuning =
         // Frozen tensors come last in the vector. Weight decay has moved them, so they are put
         // back.
         if (trainableCount < model.size)
-          x.setPart(trainableCount, start, trainableCount, model.size - trainableCount)
+          x.setPart(trainableCount, startParameters, trainableCount, model.size - trainableCount)
       }
       return {
         ...(await test(runner, x)),

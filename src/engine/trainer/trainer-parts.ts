@@ -19,6 +19,7 @@ export interface TrainerParts extends StepParts {
   progress: {
     /** The number of gradient steps so far, which is also the index of the next one. */
     step: number
+    /** Whether the worker has stayed in the run, has returned to it, or is new. */
     joinKind: JoinKind
     isStopped: boolean
   }
@@ -30,7 +31,8 @@ export interface TrainerParts extends StepParts {
 
 export function createTrainerParts(options: TrainerOptions): TrainerParts {
   const { savedState, joinsAs = 'stayed' } = options
-  // Only secure aggregation restarts workers from an earlier model.
+  // `restartFrom` is given only with secure aggregation, which alone restarts workers from an
+  // earlier model.
   const hasSecureAggregation = options.restartFrom !== null
   // A worker that returns to a run has trained its model alone. A secure sum with few others would
   // reveal that model, so the worker drops it and joins as a new one.

@@ -10,14 +10,14 @@ import { ASSIGNMENT_SEPARATOR, MAX_RULE_CHARACTERS } from '../../engine/index.ts
  * The pattern of a number as people type it: 0,9 and 1 002 and −1e-3. A comma at the end of a line
  * may belong to a number that is half typed.
  */
-const TYPED_NUMBER = String.raw`(?:[-+−\p{Nd}.e]|,(?=\p{Nd}|[^\S\n]*(?:$|[,\n]))|[^\S\n](?=\p{Nd}{3}(?!\p{Nd})))*`
+const TYPED_NUMBER_PATTERN = String.raw`(?:[-+−\p{Nd}.e]|,(?=\p{Nd}|[^\S\n]*(?:$|[,\n]))|[^\S\n](?=\p{Nd}{3}(?!\p{Nd})))*`
 /**
  * Matches a statement that sets a number, such as beta = 0.9, even while the number is being typed.
  * Its groups are the separator before it, the indentation, the name, the equals sign and the
  * number.
  */
 const NUMBER_ASSIGNMENT = new RegExp(
-  String.raw`(^|[,\n])([^\S\n]*)(\\?\p{L}[\w\p{M}]*)([^\S\n]*[=←＝][^\S\n]*)(${TYPED_NUMBER})(?=[^\S\n]*(?:$|[,\n#]))`,
+  String.raw`(^|[,\n])([^\S\n]*)(\\?\p{L}[\w\p{M}]*)([^\S\n]*[=←＝][^\S\n]*)(${TYPED_NUMBER_PATTERN})(?=[^\S\n]*(?:$|[,\n#]))`,
   'gu',
 )
 
@@ -29,9 +29,9 @@ export const listRuleNumbers = (text: string): { name: string; typed: string }[]
 
 /** Returns the rule with another value for one of its numbers. */
 export const setRuleNumber = (text: string, name: string, numberText: string): string =>
-  text.replace(NUMBER_ASSIGNMENT, (match, separator, space, matchedName, equals) =>
+  text.replace(NUMBER_ASSIGNMENT, (match, separator, indentation, matchedName, equals) =>
     matchedName === name
-      ? `${separator}${space}${matchedName}${equals}${numberText.replace(/[^-+−\p{Nd}.,e]/gu, '')}`
+      ? `${separator}${indentation}${matchedName}${equals}${numberText.replace(/[^-+−\p{Nd}.,e]/gu, '')}`
       : match,
   )
 
@@ -70,9 +70,9 @@ const commonStatementsCache = new WeakMap<readonly string[], ReadonlySet<string>
 
 function findCommonStatements([
   firstRule = '',
-  ...otherRules
+  ...remainingRules
 ]: readonly string[]): ReadonlySet<string> {
-  const statementSets = otherRules.map((otherRule) => new Set(listStatements(otherRule)))
+  const statementSets = remainingRules.map((otherRule) => new Set(listStatements(otherRule)))
   return new Set(
     listStatements(firstRule).filter((statement) =>
       statementSets.every((statements) => statements.has(statement)),
@@ -112,9 +112,10 @@ export function labelRule(text: string, otherRules: readonly string[]): string {
     }
     rulesByNameCache.set(otherRules, rulesByName)
   }
-  const namesakes = rulesByName.get(name) ?? new Set()
-  const otherNamesakeCount = namesakes.size - (namesakes.has(formatRuleInOneLine(text)) ? 1 : 0)
-  const isNameUnique = name !== '' && otherNamesakeCount === 0
+  const rulesWithSameName = rulesByName.get(name) ?? new Set()
+  const otherRulesWithSameNameCount =
+    rulesWithSameName.size - (rulesWithSameName.has(formatRuleInOneLine(text)) ? 1 : 0)
+  const isNameUnique = name !== '' && otherRulesWithSameNameCount === 0
   return isNameUnique
     ? name
     : [name, describeRuleDifferences(text, otherRules)].filter(Boolean).join(': ')

@@ -1,7 +1,7 @@
 /*
- * Direct links let the training threads (Web Workers) of tabs in one browser exchange frames
- * without WebRTC. They find each other through the switchboard, a SharedWorker that hands out a
- * MessagePort for each pair of them.
+ * Direct links let the training threads (Web Workers) of tabs in one browser exchange frames, the
+ * messages with training vectors, without WebRTC. The threads find each other through the
+ * switchboard, a SharedWorker that hands out a MessagePort for each pair of them.
  */
 
 import { countChunkHeaderBytes } from '../wire/chunks.ts'
@@ -15,7 +15,10 @@ import type { PeerId } from '../wire/types.ts'
  */
 const SWITCHBOARD_TIMEOUT_MS = 10_000
 
-/** A worker's first message to the switchboard of its browser. Only tabs in a run know its id. */
+/**
+ * A worker's first message to the switchboard of its browser. `run` is the run's id, which only the
+ * tabs in that run know.
+ */
 export interface SwitchboardHello {
   run: string
   self: PeerId

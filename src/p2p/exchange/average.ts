@@ -45,6 +45,7 @@ export type Aggregation = 'all-gather' | 'server' | 'ring'
 
 /** Which mean a round computes. */
 export interface MeanOptions extends AveragingOptions {
+  /** The precision of dense values, or `message` if the arrays may be compressed. */
   form?: ExpectedArray['form']
   /** the ranks that take part; absent: all */
   of?: readonly number[]
@@ -105,19 +106,21 @@ async function averageByServer(
   options: MeanOptions,
 ): Promise<Message[]> {
   const { form, of: participants } = options
-  const others = listOtherRanks(round)
+  const otherRanks = listOtherRanks(round)
   if (round.rank === 0) {
-    const senders = participants ? others.filter((rank) => participants.includes(rank)) : others
+    const senders = participants
+      ? otherRanks.filter((rank) => participants.includes(rank))
+      : otherRanks
     const partsByRank = await round.exchange({
       send: new Map(),
       from: senders,
       expect: expectLike(arrays, form),
     })
     const exactMeans = computeMeans(round, arrays, partsByRank, guard, options)
-    // `answer` compresses the server's reply.
+    // `options.answer` is a function that compresses the server's reply.
     const means = options.answer ? await Promise.all(exactMeans.map(options.answer)) : exactMeans
     const answer = arrays.map(({ kind }, arrayIndex) => ({ kind, message: means[arrayIndex] }))
-    await round.exchange({ send: addressToEach(others, answer), from: [], expect: [] })
+    await round.exchange({ send: addressToEach(otherRanks, answer), from: [], expect: [] })
     return means
   }
   await round.exchange({

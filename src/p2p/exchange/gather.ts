@@ -34,29 +34,32 @@ interface GatherStep {
  * receives N - 1 parts in all, as if all sent directly to each other, but over at most 14 log_8 N
  * links (Bruck et al. 1997, with radix 8).
  */
-export function listGatherSteps(size: number): GatherStep[] {
+export function listGatherSteps(workerCount: number): GatherStep[] {
   const steps: GatherStep[] = []
-  for (let heldCount = 1; heldCount < size; heldCount *= RADIX) {
-    const distances = Array.from({ length: RADIX - 1 }, (_, j) => (j + 1) * heldCount).filter(
-      (distance) => distance < size,
+  for (let heldPartCount = 1; heldPartCount < workerCount; heldPartCount *= RADIX) {
+    const distances = Array.from({ length: RADIX - 1 }, (_, j) => (j + 1) * heldPartCount).filter(
+      (distance) => distance < workerCount,
     )
-    const fullDistances = distances.filter((distance) => distance + heldCount <= size)
+    const fullDistances = distances.filter((distance) => distance + heldPartCount <= workerCount)
     // At the last distance, fewer parts may be missing than a worker holds. That gets a step of its
     // own.
-    const partialDistances = distances.filter((distance) => distance + heldCount > size)
-    if (fullDistances.length > 0) steps.push({ distances: fullDistances, partCount: heldCount })
+    const partialDistances = distances.filter((distance) => distance + heldPartCount > workerCount)
+    if (fullDistances.length > 0) steps.push({ distances: fullDistances, partCount: heldPartCount })
     if (partialDistances.length > 0)
-      steps.push({ distances: partialDistances, partCount: size - partialDistances[0] })
+      steps.push({ distances: partialDistances, partCount: workerCount - partialDistances[0] })
   }
   return steps
 }
 
 /** Returns the ranks with which a worker exchanges frames in an all-gather. */
-export function listGatherPartners(rank: number, size: number): number[] {
-  const distances = listGatherSteps(size).flatMap((step) => step.distances)
+export function listGatherPartners(rank: number, workerCount: number): number[] {
+  const distances = listGatherSteps(workerCount).flatMap((step) => step.distances)
   return [
     ...new Set(
-      distances.flatMap((distance) => [(rank + distance) % size, (rank + size - distance) % size]),
+      distances.flatMap((distance) => [
+        (rank + distance) % workerCount,
+        (rank + workerCount - distance) % workerCount,
+      ]),
     ),
   ]
 }
@@ -75,15 +78,17 @@ export async function gather(
   const expected = expectLike(ownArrays, form)
   // Four bytes for each value. Starting at 1 avoids a division by zero.
   const partBytes = expected.reduce((sum, array) => sum + 4 * array.size, 1)
-  const partsAtOnce = Math.max(1, Math.floor(MAX_FRAME_BYTES / partBytes))
+  const partsPerFrame = Math.max(1, Math.floor(MAX_FRAME_BYTES / partBytes))
   const isWanted = ranks ? (j: number) => ranks.includes(j) : () => true
   const partsByRank = new Map(isWanted(rank) ? [[rank, ownArrays]] : [])
   for (const step of listGatherSteps(size)) {
-    for (let first = 0; first < step.partCount; first += partsAtOnce) {
-      const end = Math.min(first + partsAtOnce, step.partCount)
+    for (let firstPart = 0; firstPart < step.partCount; firstPart += partsPerFrame) {
+      const endPart = Math.min(firstPart + partsPerFrame, step.partCount)
       /** Lists the ranks whose parts worker j sends in this frame. */
       const listRanksSentBy = (j: number) =>
-        Array.from({ length: end - first }, (_, i) => (j + first + i) % size).filter(isWanted)
+        Array.from({ length: endPart - firstPart }, (_, i) => (j + firstPart + i) % size).filter(
+          isWanted,
+        )
       const frame = listRanksSentBy(rank).flatMap((j) => partsByRank.get(j) ?? [])
       const targets =
         frame.length > 0 ? step.distances.map((distance) => (rank + size - distance) % size) : []

@@ -50,6 +50,7 @@ export function findNeighborhood(
   const sources = otherRanks.filter((j) => matrix[rank][j] !== 0)
   const targets = otherRanks.filter((j) => matrix[j][rank] !== 0)
   let trackerCorrection = 0
+  // `isLost(from, to)` says whether the message between these ranks is lost in this round.
   if (acknowledgesTrackers && isLost) {
     // The worker keeps the share that did not reach a neighbor.
     for (const j of targets) if (isLost(rank, j)) trackerCorrection += matrix[j][rank]
@@ -83,11 +84,11 @@ export async function gossip(
     from: sources,
     expect: expectLike(arrays, form),
   })
-  const ownRounded = arrays.map(({ kind, message, float16 }) => ({
+  const ownRoundedArrays = arrays.map(({ kind, message, float16 }) => ({
     kind,
     message: roundAsReceived(message, float16),
   }))
-  const admittedFrames = guard.admitNeighbors(receivedFrames, ownRounded, form === 'message')
+  const admittedFrames = guard.admitNeighbors(receivedFrames, ownRoundedArrays, form === 'message')
   const ranks = [...weights.keys()].filter(
     (j) => weights[j] !== 0 || (j === round.rank && trackerCorrection !== 0),
   )
@@ -100,7 +101,7 @@ export async function gossip(
       )
       const neighborWeights = [...admittedFrames.keys()].map((j) => weights[j])
       const values = mixRobustly(
-        getDenseValues(ownRounded[index]),
+        getDenseValues(ownRoundedArrays[index]),
         neighborValues,
         neighborWeights,
         guard.defence,
@@ -108,14 +109,14 @@ export async function gossip(
       return createDenseArray(kind, values).message
     }
     const ownWeight = weights[round.rank] + (kind === 'tracker' ? trackerCorrection : 0)
-    const terms = ranks.map((j) => (admittedFrames.get(j) ?? ownRounded)[index].message)
+    const terms = ranks.map((j) => (admittedFrames.get(j) ?? ownRoundedArrays)[index].message)
     const termWeights = ranks.map((j) => (j === round.rank ? ownWeight : weights[j]))
     return mixMessages(terms, message.size, termWeights)
   }
   return arrays.map((array, index) => {
     const mixed = mixArray(array, index)
     if (array.float16)
-      addRoundingError({ kind: array.kind, message: mixed }, array, ownRounded[index])
+      addRoundingError({ kind: array.kind, message: mixed }, array, ownRoundedArrays[index])
     return mixed
   })
 }

@@ -35,7 +35,7 @@ interface PendingWait {
 
 export interface ReceptionOptions {
   self: PeerId
-  /** The `runHash` of the run's id. */
+  /** The `hashRunId` of the run's id. */
   run: number
   roster: Roster
   /** In asynchronous gossip: how many rounds old a neighbor's vectors may be. */
@@ -136,19 +136,19 @@ export class Reception {
       for (const peer of sources) this.offerToWait(peer)
       this.lastSender = null
       arrivedBeforeWait = new Map(arrivalsByPeer)
-      const takeStale = () => {
+      const acceptStaleFrames = () => {
         pendingWait.acceptsStale = true
         this.finishIfComplete()
       }
-      if (slot === 'newest') timer = setTimeout(takeStale, this.measureGraceMs())
+      if (slot === 'newest') timer = setTimeout(acceptStaleFrames, this.measureGraceMs())
       this.finishIfComplete()
     })
   }
 
   /**
-   * Returns how long to wait for fresh vectors before stale ones are accepted, which pull a model
-   * back. Half the computing time of a round is enough for neighbors at the same pace, and costs
-   * little if one is held up.
+   * Returns how long to wait for fresh vectors before stale ones are accepted. Mixing with stale
+   * vectors pulls a model back. Half the computing time of a round is enough for neighbors at the
+   * same pace, and costs little if one is held up.
    */
   private measureGraceMs(): number {
     const computeMs = performance.now() - this.lastMixMs

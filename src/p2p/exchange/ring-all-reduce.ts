@@ -4,7 +4,7 @@ import type { Guard } from './guard.ts'
 import { addressToEach, createDenseArray, expectLike, getDenseValues, type Round } from './round.ts'
 
 /**
- * Computes the mean of dense arrays by ring all-reduce. In N - 1 phases, partial sums of one chunk
+ * Computes the mean of dense arrays of D values over N workers by ring all-reduce. In N - 1 phases, partial sums of one chunk
  * each move to the next rank; in N - 1 more, the means do. Each worker sends 2 (N - 1) chunks of
  * about D / N values, which is 2 D (N - 1) / N in all if N divides D.
  *
@@ -43,14 +43,15 @@ export async function averageByRing(
   // finite, this worker's chunk is multiplied by `fallbackFactor` instead, to give it the scale
   // that the result should have.
   const passChunk = async (
-    sentChunk: number,
-    receivedChunk: number,
+    sentChunkIndex: number,
+    receivedChunkIndex: number,
     combineInto: (ownValues: Float32Array, values: Float32Array) => void,
     fallbackFactor: number,
   ) => {
-    const ownValues = getChunk(receivedChunk)
+    // This worker's arrays for the chunk that arrives. They are views into `sums`.
+    const ownValues = getChunk(receivedChunkIndex)
     const arrivals = await round.exchange({
-      send: addressToEach([nextRank], getChunk(sentChunk)),
+      send: addressToEach([nextRank], getChunk(sentChunkIndex)),
       from: [previousRank],
       expect: expectLike(ownValues),
     })

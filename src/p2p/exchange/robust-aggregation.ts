@@ -33,8 +33,8 @@ export interface RobustAggregator {
 }
 
 /**
- * Used in gossip. Mixes this worker's own vector with those of its neighbors, which have these
- * weights in W.
+ * Used in gossip. Mixes this worker's own vector with those of its neighbors. `weights` are the
+ * neighbors' entries in the mixing matrix.
  */
 export function mixRobustly(
   ownVector: Float32Array,
@@ -43,7 +43,7 @@ export function mixRobustly(
   defence: RobustAggregator,
 ): Float32Array {
   return defence.rule === 'clipping'
-    ? clip(ownVector, neighborVectors, weights)
+    ? applyCenteredClipping(ownVector, neighborVectors, weights)
     : computeCenter(
         [ownVector, ...neighborVectors],
         defence.rule,
@@ -70,7 +70,7 @@ export function averageRobustly(
   const share = 1 / messages.length
   const values =
     defence.rule === 'clipping'
-      ? clip(
+      ? applyCenteredClipping(
           center,
           vectors,
           messages.map(() => share),
@@ -160,10 +160,10 @@ function weightedMean(vectors: readonly Float32Array[], weights: readonly number
 }
 
 /**
- * Returns center + sum_j weights[j] clip(v_j - center), where `clip` shortens differences that are
+ * Returns center + sum_j weights[j] clip(v_j - center), where clip shortens differences that are
  * longer than the median one.
  */
-function clip(
+function applyCenteredClipping(
   center: Float32Array,
   vectors: readonly Float32Array[],
   weights: readonly number[],

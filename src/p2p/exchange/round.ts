@@ -42,7 +42,8 @@ export interface Phase {
   /** Called when everything has been sent. The wait for others begins when it resolves. */
   whenSent?(): Promise<void>
   /**
-   * For a round that sends only tokens (dry-round.ts): the frames whose bytes are counted instead.
+   * For a dry round (dry-round.ts), which sends placeholders instead of the real vectors: the
+   * frames whose bytes are counted instead.
    */
   countedAs?: readonly FrameArray[][]
 }
@@ -52,6 +53,7 @@ export interface Phase {
  */
 export interface Round {
   readonly rank: number
+  /** Number of workers. */
   readonly size: number
   /** Number of the roster. */
   readonly roster: number

@@ -73,14 +73,18 @@ export class Dialer {
   /** Lists the recent connection failures that are worth showing to the user. */
   listUnreachablePeers(rendezvousId: PeerId): UnreachablePeer[] {
     const hasJoined = this.membership.phase === 'joined'
-    return this.failures.listRecent().flatMap(({ peer, reason, count }): UnreachablePeer[] => {
-      if (!hasJoined) return [{ peer: null, reason }]
-      if (this.membership.document.tabs[peer]) return this.links.has(peer) ? [] : [{ peer, reason }]
-      // A single failure may come from a page that was closed while it was joining.
-      const cannotJoin =
-        reason === UNREACHABLE_REASONS.noRoute ? count > 1 : reason in NEWCOMER_ERRORS
-      return peer !== rendezvousId && cannotJoin ? [{ peer, reason }] : []
-    })
+    return this.failures
+      .listRecent()
+      .flatMap(({ peer, reason, count: failureCount }): UnreachablePeer[] => {
+        if (!hasJoined) return [{ peer: null, reason }]
+        if (this.membership.document.tabs[peer])
+          return this.links.has(peer) ? [] : [{ peer, reason }]
+        // The peer is a newcomer. `NEWCOMER_ERRORS` has the reasons that a user can act on. A single
+        // failure to find a route may come from a page that was closed while it was joining.
+        const cannotJoin =
+          reason === UNREACHABLE_REASONS.noRoute ? failureCount > 1 : reason in NEWCOMER_ERRORS
+        return peer !== rendezvousId && cannotJoin ? [{ peer, reason }] : []
+      })
   }
 
   /**

@@ -169,20 +169,20 @@ export function diffDocuments(before: RoomDocument, after: RoomDocument): Docume
   // therefore left and joined again.
   const currentIds = Object.keys(after.tabs)
   let remainingCount = 0
-  const gone: PeerId[] = []
+  const goneIds: PeerId[] = []
   for (const id of Object.keys(before.tabs)) {
     if (id === currentIds[remainingCount]) remainingCount++
-    else gone.push(id)
+    else goneIds.push(id)
   }
-  const changedTabs = currentIds.filter(
+  const changedTabIds = currentIds.filter(
     (id, index) => index >= remainingCount || !isSameJson(before.tabs[id], after.tabs[id]),
   )
-  if (changedKeys.length + gone.length + changedTabs.length === 0) return null
+  if (changedKeys.length + goneIds.length + changedTabIds.length === 0) return null
   return {
     ...pick(after, changedKeys),
     number: after.number,
-    gone,
-    tabs: pick(after.tabs, changedTabs),
+    gone: goneIds,
+    tabs: pick(after.tabs, changedTabIds),
   }
 }
 

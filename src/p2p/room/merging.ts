@@ -35,7 +35,10 @@ interface VisitingRoom {
   run?: string
   /** The number of tabs. */
   tabs: number
-  /** If the room is locked, its owner's claim (see lock.ts). */
+  /**
+   * If the room is locked, the claim of the tab that locked it: the hash of a secret, with which
+   * that tab gets the host's role back after a reload (see lock.ts).
+   */
   lockedBy?: string
 }
 
@@ -68,6 +71,7 @@ function wasFoundedByMistake(
   { document, tabCount, ageS }: OwnRoom,
   { tabs: visitingTabCount, lockedBy: visitingOwnerClaim }: VisitingRoom,
 ): boolean {
+  // `term` counts the changes of host.
   if (document.term > 0 || ageS >= MAX_NEW_ROOM_AGE_S) return false
   if (visitingOwnerClaim === undefined) return tabCount === 1 && visitingTabCount > 1
   return tabCount === 1 || !document.locked || isClaimRevoked(visitingOwnerClaim, document)

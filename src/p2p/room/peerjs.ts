@@ -97,10 +97,11 @@ class PeerRegistration implements Registration {
     return connection
   }
 
+  /** Called every second, so the counters below count seconds. */
   tick(): void {
     const peer = this.peer
     if (!peer || peer.disconnected) return
-    // PeerJS sends this message too, but its timer is throttled in hidden pages.
+    // PeerJS sends heartbeats too, but its timer is throttled in hidden pages.
     this.uptimeS++
     if (this.uptimeS % HEARTBEAT_EVERY_S === 0) peer.socket.send({ type: 'HEARTBEAT' })
     // PeerJS stores each returned probe for a connection that never comes. Reading them discards

@@ -25,8 +25,8 @@ const RECALL_PERIOD_S = { from: 10, to: 120 }
 const IGNORED_RECALLS = 15
 
 /**
- * The passes are derived from this secret. Unlike those behind a tab's id and claim, it is never
- * sent.
+ * The passes are derived from this secret. Unlike the secrets behind a tab's id and its claim to be
+ * host (lock.ts), it is never sent.
  */
 const PAGE_SECRET = randomHex(16)
 
@@ -39,7 +39,7 @@ const computeRecallProof = (pass: string, caller: PeerId) => hashSecret(`${pass}
 
 /** The owner's side: it stores the locked room, and recalls its tabs after a reload. */
 export class TabRecaller {
-  /** The locked room that this tab owned before its reload. */
+  /** The document (replicated state) of the locked room that this tab owned before its reload. */
   readonly formerDocument: RoomDocument | null
   private readonly storageKey: string
   private readonly secret: string

@@ -1,7 +1,7 @@
 /*
- * Encodes and decodes frames. A frame is one message between workers: a short header, then vectors.
- * frame-layout.ts describes the offsets. Everything is validated when a frame is read, because a
- * damaged or malicious one must do no harm.
+ * Encodes and decodes frames. A frame is one message between workers: a short header, an *entry*
+ * that describes each vector, then the vectors. frame-layout.ts describes the offsets. Everything
+ * is validated when a frame is read, because a damaged or malicious one must do no harm.
  */
 
 import { isQuantizedBits } from '../../engine/base/codes.ts'
@@ -38,7 +38,8 @@ export interface FrameArray {
 }
 
 /**
- * A worker's part of one exchange of a round. In a decoded frame, values are views of the message.
+ * A worker's part of one exchange of a round. In a decoded frame, the values are views into the
+ * received buffer.
  */
 export interface RoundFrame {
   type: 'round'
@@ -55,8 +56,8 @@ export interface RoundFrame {
 }
 
 /**
- * After a change of the roster (the list of workers), they agree on their step with these frames.
- * `step` is the largest that the sender knows of.
+ * After a change of the roster (the list of workers), the workers agree on their step with these
+ * frames, which is called settling. `step` is the largest that the sender knows of.
  */
 export interface SettleFrame {
   type: 'settle'
@@ -125,7 +126,7 @@ export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): Array
   view.setUint16(HEADER_OFFSETS.phase, checkUint16('phase', frame.phase), true)
   view.setUint32(HEADER_OFFSETS.length, length, true)
 
-  let start = HEADER_BYTES + ENTRY_BYTES * arrays.length
+  let dataOffset = HEADER_BYTES + ENTRY_BYTES * arrays.length
   arrays.forEach(({ kind, message }, i) => {
     const coding = codings[i]
     const entryOffset = HEADER_BYTES + ENTRY_BYTES * i
@@ -140,8 +141,8 @@ export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): Array
     )
     view.setUint32(entryOffset + ENTRY_OFFSETS.valueCount, coding.valueCount, true)
     view.setUint32(entryOffset + ENTRY_OFFSETS.bytes, coding.bytes, true)
-    writeMessage(message, coding, buffer, start)
-    start += padToFourBytes(coding.bytes)
+    writeMessage(message, coding, buffer, dataOffset)
+    dataOffset += padToFourBytes(coding.bytes)
   })
   view.setUint32(CHECKSUM_OFFSET, computeChecksum(buffer), true)
   return buffer
@@ -212,8 +213,8 @@ function decodeArrays(
   maxElements: number,
   maxBytes: number,
 ): FrameArray[] | FrameFault {
-  let start = HEADER_BYTES + ENTRY_BYTES * arrayCount
-  if (start > buffer.byteLength) return 'arrays'
+  let dataOffset = HEADER_BYTES + ENTRY_BYTES * arrayCount
+  if (dataOffset > buffer.byteLength) return 'arrays'
   const arrays: FrameArray[] = []
   let quantizedCount = 0
   for (let i = 0; i < arrayCount; i++) {
@@ -227,9 +228,9 @@ function decodeArrays(
     const bits = view.getUint8(entryOffset + ENTRY_OFFSETS.bits)
     if (bits !== 0 && !isQuantizedBits(bits)) return 'reserved'
     if (size > maxElements) return 'size'
-    if (padToFourBytes(bytes) > buffer.byteLength - start) return 'arrays'
+    if (padToFourBytes(bytes) > buffer.byteLength - dataOffset) return 'arrays'
     for (let padding = bytes; padding < padToFourBytes(bytes); padding++)
-      if (view.getUint8(start + padding) !== 0) return 'reserved'
+      if (view.getUint8(dataOffset + padding) !== 0) return 'reserved'
     const coding: ArrayCoding = {
       codec,
       shift: view.getUint8(entryOffset + ENTRY_OFFSETS.riceShift),
@@ -243,12 +244,12 @@ function decodeArrays(
       quantizedCount += codec === 'float32' ? size : coding.valueCount
       if (4 * quantizedCount > maxBytes) return 'size'
     }
-    const message = readMessage(coding, size, buffer, start)
+    const message = readMessage(coding, size, buffer, dataOffset)
     if (!message) return 'content'
     arrays.push(codec === 'float16' ? { kind, message, float16: true } : { kind, message })
-    start += padToFourBytes(bytes)
+    dataOffset += padToFourBytes(bytes)
   }
-  return start === buffer.byteLength ? arrays : 'arrays'
+  return dataOffset === buffer.byteLength ? arrays : 'arrays'
 }
 
 function computeChecksum(buffer: ArrayBuffer): number {

@@ -81,9 +81,12 @@ const MAX_QUEUED_BYTES = 2 * MAX_MESSAGE_BYTES
 
 interface OutgoingMessage {
   chunks: Generator<ArrayBuffer, void>
+  /** Its payload, framing and control bytes, which are added to the link's counts once it is sent. */
   count: ByteCount
   byKind: PayloadByKind
+  /** Its length without chunk headers. */
   bytes: number
+  /** The bytes of the chunks that have been passed to the channel so far. */
   handedOverBytes: number
 }
 
@@ -207,6 +210,7 @@ export class Link {
     this.channel.removeEventListener('bufferedamountlow', this.pump)
   }
 
+  /** Passes waiting chunks to the channel until its buffer is full. */
   private readonly pump = (): void => {
     if (this.isPumping || this.isClosed || this.channel.readyState !== 'open') return
     this.isPumping = true

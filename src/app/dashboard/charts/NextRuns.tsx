@@ -29,7 +29,7 @@ export function NextRuns({ run }: { run: ShownRun }) {
   const config = originalRun?.config ?? run.config
   const nextRuns = useMemo(() => suggestNextRuns(config, run.config), [config, run.config])
   useAnnounceSuggestion(nextRuns.length > 0)
-  const primaryRun = useExpectedAction() === 'suggested-run' ? nextRuns[0] : null
+  const highlightedRun = useExpectedAction() === 'suggested-run' ? nextRuns[0] : null
   if (nextRuns.length === 0) return null
 
   const wasSimulated = originalRun?.simulated ?? run.simulation !== null
@@ -57,7 +57,7 @@ export function NextRuns({ run }: { run: ShownRun }) {
         <Button
           key={nextRun.kind}
           size="compact-xs"
-          variant={nextRun === primaryRun ? 'filled' : 'light'}
+          variant={nextRun === highlightedRun ? 'filled' : 'light'}
           leftSection={<PlayIcon size={12} />}
           onClick={() => startRun(nextRun)}
         >

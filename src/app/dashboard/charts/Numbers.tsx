@@ -79,27 +79,28 @@ interface Fact {
 }
 
 function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
-  const result = findLatestResult(metrics)
+  const latestEvaluation = findLatestResult(metrics)
   const facts: Fact[] = []
-  const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
+  const { step = 0, averagedStep = null, consensusDistance = null } = latestEvaluation ?? {}
   // The averaged model may have been evaluated last at an earlier step than the local models.
   const averagedStepSuffix =
     averagedStep !== null && averagedStep < step ? ` (${formatStep(run.config, averagedStep)})` : ''
   const figures = computeRunFigures(metrics)
-  const labels = chartTexts.results[getTask(run.config)]
-  const formatScore = (statistic: keyof typeof labels) =>
+  const scoreLabels = chartTexts.results[getTask(run.config)]
+  const formatScore = (statistic: keyof typeof scoreLabels) =>
     formatRunScore(run.config, figures, statistic) ?? '–'
-  const testSets = describeTestSets(result?.tested, run.config)
+  const testSets = describeTestSets(latestEvaluation?.tested, run.config)
   const isCrossDevice = usesClientSampling(run.config)
-  if (result)
+  if (latestEvaluation)
     facts.push({
-      name: labels.averaged,
+      name: scoreLabels.averaged,
       value: `${formatScore('averaged')}${averagedStepSuffix}`,
       note: testSets.averaged && `on ${testSets.averaged}`,
     })
-  for (const [name, value] of listSecondaryMetrics(result ?? {})) facts.push({ name, value })
+  for (const [name, value] of listSecondaryMetrics(latestEvaluation ?? {}))
+    facts.push({ name, value })
   const neverPredictedClasses = resolveInputFormat(run.config).classNames.filter(
-    (_, label) => result?.classification?.recall[label] === 0,
+    (_, label) => latestEvaluation?.classification?.recall[label] === 0,
   )
   if (neverPredictedClasses.length > 0 && step === run.config.steps)
     facts.push({ name: 'Never found', value: [formatNameList(neverPredictedClasses)] })
@@ -107,9 +108,9 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   // first step, and in cross-device runs.
   if (step > 0 && !isCrossDevice)
     facts.push(
-      { name: labels.mean, value: formatScore('mean') },
+      { name: scoreLabels.mean, value: formatScore('mean') },
       {
-        name: labels.worst,
+        name: scoreLabels.worst,
         value: formatScore('worst'),
         note: testSets.own && `local models, on ${testSets.own}`,
       },
@@ -121,12 +122,16 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
         ? chartTexts.exactConsensus
         : `${formatNumber(consensusDistance)}${averagedStepSuffix}`,
     })
-  const budget = computePrivacyBudget(run.config, run.simulation !== null, metrics.lastEvents())
-  if (budget)
+  const privacyBudget = computePrivacyBudget(
+    run.config,
+    run.simulation !== null,
+    metrics.lastEvents(),
+  )
+  if (privacyBudget)
     facts.push({
       name: chartTexts.epsilon(getPrivacyUnit(run.config)),
-      value: formatNumber(budget.epsilon),
-      note: describePrivacyCaveats(run.config, budget.isPublic),
+      value: formatNumber(privacyBudget.epsilon),
+      note: describePrivacyCaveats(run.config, privacyBudget.isPublic),
     })
   facts.push(
     { name: 'Sent per worker', value: formatBytes(figures.sentBytes) },

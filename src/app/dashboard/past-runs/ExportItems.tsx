@@ -170,11 +170,11 @@ function ChartImageMenu({ chartTitles, label, save }: ChartImageMenuProps) {
  */
 function CopyItems({ getRun }: { getRun(): StoredRun }) {
   const [{ command, sweep, note }] = useState(() => {
-    const repetition = buildRepeatCommand(getRun())
+    const repeatCommand = buildRepeatCommand(getRun())
     return {
-      command: formatRepeatCommand(repetition, useLab.getState().signaling.command),
+      command: formatRepeatCommand(repeatCommand, useLab.getState().signaling.command),
       sweep: formatRepeatSweep(getRun()),
-      note: repetition.note,
+      note: repeatCommand.note,
     }
   })
   const renderCopyItem = (

@@ -79,6 +79,7 @@ export function Predictions() {
     name: getWorkerName(rank),
     classes: listClassNames(
       run.config,
+      /** The confusion matrix is a flat array of classes × classes counts. */
       predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES,
     ),
     shape: resolveRawDataFormat(run.config).imageShape,

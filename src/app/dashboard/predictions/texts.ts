@@ -13,6 +13,7 @@ export const predictionTexts = {
   noneYet: 'no evaluation yet',
   averaged: 'the averaged model',
   averagedShort: 'avg',
+  /** The strip is the row of test images with the models' answers. */
   strip: 'Test images',
   stripUnit: 'the same for all workers',
   stripHelp:

@@ -16,6 +16,7 @@ interface Bin {
   clients: number
 }
 
+/** `shards[client][class]` is a number of examples. */
 export function ClientShards({ shards }: { shards: number[][] }) {
   return (
     <div className="client-shards">

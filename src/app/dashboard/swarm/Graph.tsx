@@ -36,7 +36,7 @@ import type { TileSize } from './Tile.tsx'
  * The area for which the tiles are designed. The view box changes its aspect ratio, but keeps this
  * area.
  */
-const AREA = 560 * 290
+const VIEW_BOX_AREA = 560 * 290
 /** Two of the largest tiles fit side by side, with a link's label between them. */
 const MIN_WIDTH = 466
 const DEFAULT_WIDTH = 560
@@ -75,10 +75,10 @@ export function Graph({ config, run, workers, tiles, tileSize, label, caption }:
   const graph = findExchangeGraph(config)
   const { edges, problem } = listEdges(graph, workers)
   const { ref, ...elementSize } = useElementSize()
-  // The width that gives `AREA` the element's aspect ratio; NaN until that has been measured.
-  const fittingWidth = Math.sqrt((AREA * elementSize.width) / elementSize.height)
+  // The width that gives `VIEW_BOX_AREA` the element's aspect ratio; NaN until that has been measured.
+  const fittingWidth = Math.sqrt((VIEW_BOX_AREA * elementSize.width) / elementSize.height)
   const width = Math.max(MIN_WIDTH, Math.min(MAX_WIDTH, fittingWidth || DEFAULT_WIDTH))
-  const height = AREA / width
+  const height = VIEW_BOX_AREA / width
   const positions = useMemo(
     () => placeTiles(graph, workers.length, { width, height }, tileSize),
     [graph, workers.length, width, height, tileSize],

@@ -100,10 +100,10 @@ export const Tile = memo(function Tile({
     width: isLarge ? size.imageCount * (imageSize + 1) : width - 2 * padding,
     height: Math.max(0, height - imageTop - imageSize - padding - 1),
   }
-  const maxCount = Math.max(1, ...counts)
+  const largestClassCount = Math.max(1, ...counts)
   const buildBarPath = (classIndex: number) => {
     const slotWidth = barArea.width / counts.length
-    const barHeight = Math.max(0.7, (barArea.height * counts[classIndex]) / maxCount)
+    const barHeight = Math.max(0.7, (barArea.height * counts[classIndex]) / largestClassCount)
     return `M${padding + classIndex * slotWidth} ${height - padding}v${-barHeight}h${0.85 * slotWidth}V${height - padding}z`
   }
   return (

@@ -107,7 +107,7 @@ function LongestWait({
  * rounding errors that stay far below this even in long runs.
  */
 const TRACKER_TOLERANCE = 1e-3
-const WEIGHT_TOLERANCE = 1e-9
+const MIXING_WEIGHT_TOLERANCE = 1e-9
 
 const countEvaluations = (metrics: MetricsStore) => metrics.evaluationCount
 
@@ -121,7 +121,7 @@ function Invariants() {
     .listWorkers()
     .find(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)?.evaluations
   const lastEvaluation = evaluations?.row(evaluations.findLastRowWith('consensusDistance'))
-  const distance = lastEvaluation?.consensusDistance ?? Number.NaN
+  const consensusDistance = lastEvaluation?.consensusDistance ?? Number.NaN
   const trackerError = lastEvaluation?.trackerError ?? Number.NaN
   // With quick evaluations, the tracker error is measured only at the end of the run.
   const isTrackerErrorPending =
@@ -143,11 +143,15 @@ function Invariants() {
         <dl>
           <Invariant
             name={consensusChart.title}
-            value={isExactConsensus(distance) ? chartTexts.exactConsensus : formatNumber(distance)}
+            value={
+              isExactConsensus(consensusDistance)
+                ? chartTexts.exactConsensus
+                : formatNumber(consensusDistance)
+            }
             meaning={texts.consensusMeaning}
             isViolated={
               findAlgorithm(run.config.algorithm)?.commonModel === true &&
-              !isExactConsensus(distance)
+              !isExactConsensus(consensusDistance)
             }
           />
           <Invariant
@@ -199,16 +203,20 @@ function MixingWeights({ run, step }: { run: ShownRun; step: number }) {
     Math.floor(step / stepsPerRound(run.config)),
   )
   const columns = matrix.map((_, j) => matrix.map((row) => row[j]))
-  const sums = [...matrix, ...columns].map((weights) => weights.reduce((a, b) => a + b, 0))
-  const error = Math.max(...sums.map((sum) => Math.abs(sum - 1)))
+  const rowAndColumnSums = [...matrix, ...columns].map((weights) =>
+    weights.reduce((a, b) => a + b, 0),
+  )
+  const error = Math.max(...rowAndColumnSums.map((sum) => Math.abs(sum - 1)))
   return (
     <Invariant
       name={texts.weights}
       value={
-        error < WEIGHT_TOLERANCE ? texts.weightsHold(remainingWorkerCount) : error.toExponential(1)
+        error < MIXING_WEIGHT_TOLERANCE
+          ? texts.weightsHold(remainingWorkerCount)
+          : error.toExponential(1)
       }
       meaning={texts.weightsMeaning}
-      isViolated={error >= WEIGHT_TOLERANCE}
+      isViolated={error >= MIXING_WEIGHT_TOLERANCE}
     />
   )
 }

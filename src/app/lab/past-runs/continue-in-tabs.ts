@@ -61,22 +61,22 @@ export function requestContinuation(interrupted: InterruptedRun): void {
  * for each click unless pop-ups are allowed, and a page cannot tell which were blocked. The tab
  * that does open then offers to open the remaining ones.
  */
-export function openTabsAndContinue(interrupted: InterruptedRun, missingTabs: number): void {
+export function openTabsAndContinue(interrupted: InterruptedRun, missingTabCount: number): void {
   requestContinuation(interrupted)
-  for (let i = 0; i < missingTabs; i++) openDashboardTab()
+  for (let i = 0; i < missingTabCount; i++) openDashboardTab()
 }
 
 export function listenForContinuations(actions: LabActions): void {
-  let latestRequest = new AbortController()
+  let latestWaitController = new AbortController()
   const continueWhenTabsAreReady = async (interrupted: InterruptedRun) => {
-    latestRequest.abort()
-    const request = new AbortController()
-    latestRequest = request
-    const timer = setTimeout(() => request.abort(), WAIT_FOR_TABS_MS)
+    latestWaitController.abort()
+    const waitController = new AbortController()
+    latestWaitController = waitController
+    const timer = setTimeout(() => waitController.abort(), WAIT_FOR_TABS_MS)
     const hasAllTabs = (state: LabState) => hasReadyTabs(state, interrupted.run.config.workers)
-    await waitForState((state) => hasAllTabs(state) || isActive(state.run), request.signal)
+    await waitForState((state) => hasAllTabs(state) || isActive(state.run), waitController.signal)
     clearTimeout(timer)
-    if (request.signal.aborted || isActive(useLab.getState().run)) return
+    if (waitController.signal.aborted || isActive(useLab.getState().run)) return
     await continueAsHost(interrupted, actions)
   }
   new BroadcastChannel(CHANNEL_NAME).onmessage = ({ data: message }: MessageEvent<Message>) => {

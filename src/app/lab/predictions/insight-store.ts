@@ -161,9 +161,9 @@ export function useTrainedModel(
   const storedModels = useLab(({ replay }) =>
     replay?.storedRun.id === run?.id ? replay?.models : undefined,
   )
-  const model = liveModels ?? storedModels
-  if (!run || !model) return null
-  const { own: localWeights, averaged: averagedWeights, rank } = model
+  const models = liveModels ?? storedModels
+  if (!run || !models) return null
+  const { own: localWeights, averaged: averagedWeights, rank } = models
   return {
     trained: buildShownModel(run, isPersonalized(run.config) ? localWeights : averagedWeights),
     rank,

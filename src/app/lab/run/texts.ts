@@ -41,6 +41,10 @@ export const runTexts = {
     user: 'your choice',
     implied: 'from another setting',
   } satisfies Record<SettingOrigin, string>,
+  /**
+   * The label of the button that resets a setting to the value that it would have without the
+   * user's choice.
+   */
   backTo: (value: string) => `Back to ${value || 'nothing'}`,
   forget: 'Forget it',
   length: {

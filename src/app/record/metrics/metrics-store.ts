@@ -70,11 +70,11 @@ const PROTECTED_EVENT_COUNT = MAX_STORED_STEPS / 4
 const MAX_OLD_STEPS_KEPT = MAX_STORED_STEPS / 4
 
 /** The values of the column `kind` in `MetricsStore.arrivals`. */
-const STEP = 0
-const EVALUATION = 1
-const NOTE = 2
-const FINISHED = 3
-const SKETCH = 4
+const STEP_KIND = 0
+const EVALUATION_KIND = 1
+const NOTE_KIND = 2
+const FINISHED_KIND = 3
+const SKETCH_KIND = 4
 
 /** Accuracy on the test images of each class. */
 export type ClassAccuracies = Pick<
@@ -104,7 +104,10 @@ export class WorkerMetrics {
     return this.steps.length === 0 ? 0 : this.steps.last('step')
   }
 
-  /** The bytes that the worker has sent for training so far: payload and framing. */
+  /**
+   * The bytes that the worker has sent for training so far: vectors (payload) and their headers
+   * (framing).
+   */
   get sentBytes(): number {
     return this.getSentBytes('payloadBytes') + this.getSentBytes('framingBytes')
   }
@@ -300,10 +303,10 @@ export class MetricsStore {
     const ranks = prefix.arrivals.column('rank')
     const rows = prefix.arrivals.column('row')
     for (let i = 0; i < indices.length; i++) {
-      if (kinds[i] === STEP) stepCounts.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === EVALUATION) evaluationCounts.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === SKETCH) sketchCounts.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === NOTE) {
+      if (kinds[i] === STEP_KIND) stepCounts.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === EVALUATION_KIND) evaluationCounts.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === SKETCH_KIND) sketchCounts.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === NOTE_KIND) {
         prefix.notes.push(this.notes[rows[i]])
         rows[i] = prefix.notes.length - 1
       } else finishedEvents.push(this.eventAt(indices[i]) as FinishedEvent)
@@ -358,7 +361,7 @@ export class MetricsStore {
     const worker = this.getOrCreateWorker(event.rank)
     if (!isValidStep(event.step) || event.step < 1 || event.step <= worker.step) return
     const row = worker.steps.length
-    this.arrivals.push({ kind: STEP, rank: event.rank, row })
+    this.arrivals.push({ kind: STEP_KIND, rank: event.rank, row })
     worker.steps.push(event, event.payloadByKind)
     worker.datasetCopy ??= event.datasetCopy
     worker.lastStepAtMs = performance.now()
@@ -386,7 +389,7 @@ export class MetricsStore {
       this.getOrCreateWorker(this.rankAt(index)).steps.at(arrivals.at(index, 'row'), 'step')
     // The step number of each arrival, or NaN for other kinds of events.
     const steps = Array.from({ length: arrivals.length }, (_, i) =>
-      arrivals.at(i, 'kind') === STEP ? stepAt(i) : Number.NaN,
+      arrivals.at(i, 'kind') === STEP_KIND ? stepAt(i) : Number.NaN,
     )
     this.firstUnthinnedStep = Math.max(
       this.firstUnthinnedStep,
@@ -442,7 +445,7 @@ export class MetricsStore {
       (evaluations.length > 0 && event.step <= evaluations.last('step'))
     )
       return
-    this.arrivals.push({ kind: EVALUATION, rank: event.rank, row: evaluations.length })
+    this.arrivals.push({ kind: EVALUATION_KIND, rank: event.rank, row: evaluations.length })
     evaluations.push(event)
     classAccuracies.push({
       classAccuracy: event.classAccuracy,
@@ -460,7 +463,7 @@ export class MetricsStore {
       sketches.length >= MAX_SKETCHES
     )
       return
-    this.arrivals.push({ kind: SKETCH, rank: event.rank, row: sketches.length })
+    this.arrivals.push({ kind: SKETCH_KIND, rank: event.rank, row: sketches.length })
     sketches.push(event)
     this.sketchCount++
   }
@@ -468,14 +471,14 @@ export class MetricsStore {
   private addNote(event: ViewEvent | RefusedEvent): void {
     if (this.notes.length >= MAX_NOTE_EVENTS || this.notes.some((note) => isSameNote(note, event)))
       return
-    this.arrivals.push({ kind: NOTE, rank: event.rank, row: this.notes.length })
+    this.arrivals.push({ kind: NOTE_KIND, rank: event.rank, row: this.notes.length })
     this.notes.push(event)
   }
 
   private addFinished(event: FinishedEvent): void {
     const worker = this.getOrCreateWorker(event.rank)
     if (worker.finished) return
-    this.arrivals.push({ kind: FINISHED, rank: event.rank, row: 0 })
+    this.arrivals.push({ kind: FINISHED_KIND, rank: event.rank, row: 0 })
     worker.finished = event
   }
 
@@ -485,9 +488,9 @@ export class MetricsStore {
    */
   secondsAt(index: number): number {
     const kind = this.arrivals.at(index, 'kind')
-    if (kind !== STEP && kind !== EVALUATION) return Number.NaN
+    if (kind !== STEP_KIND && kind !== EVALUATION_KIND) return Number.NaN
     const { steps, evaluations } = this.getOrCreateWorker(this.rankAt(index))
-    return (kind === STEP ? steps : evaluations).at(this.arrivals.at(index, 'row'), 'seconds')
+    return (kind === STEP_KIND ? steps : evaluations).at(this.arrivals.at(index, 'row'), 'seconds')
   }
 
   rankAt(index: number): number {
@@ -498,10 +501,10 @@ export class MetricsStore {
   eventAt(index: number): MetricEvent {
     const { kind, rank, row } = this.arrivals.row(index)
     const worker = this.getOrCreateWorker(rank)
-    if (kind === STEP) return worker.stepEventAt(row)
-    if (kind === EVALUATION) return worker.evaluationEventAt(row)
-    if (kind === SKETCH) return worker.sketches[row]
-    return kind === NOTE ? this.notes[row] : (worker.finished as FinishedEvent)
+    if (kind === STEP_KIND) return worker.stepEventAt(row)
+    if (kind === EVALUATION_KIND) return worker.evaluationEventAt(row)
+    if (kind === SKETCH_KIND) return worker.sketches[row]
+    return kind === NOTE_KIND ? this.notes[row] : (worker.finished as FinishedEvent)
   }
 
   private getOrCreateWorker(rank: number): WorkerMetrics {

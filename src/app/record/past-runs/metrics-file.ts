@@ -162,6 +162,7 @@ async function openMetricsStream(
   onProgress?: ReadOptions['onProgress'],
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   const signature = new Uint8Array(await file.slice(0, SIGNATURE_BYTES).arrayBuffer())
+  // A gzip file begins with these two bytes.
   const isGzip = signature[0] === 0x1f && signature[1] === 0x8b
   if (!isGzip && file.size > 0 && !signature.includes('{'.charCodeAt(0)))
     throw new NotMetricsError(

@@ -13,8 +13,8 @@ import { formatNames, formatWorkerCount, type Observation, type Rule } from './o
 import { mergeClassCounts } from './preparing.ts'
 
 export const admitNewcomers: Rule = (status, observation) => {
-  const isEnding = observation.members.some(({ report }) => report?.finished)
-  if (status.saving || isEnding) return null
+  const isRunEnding = observation.members.some(({ report }) => report?.finished)
+  if (status.saving || isRunEnding) return null
   return (
     withdrawInvitations(status, observation) ??
     addReadyTabs(status, observation) ??

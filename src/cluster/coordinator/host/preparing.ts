@@ -1,7 +1,8 @@
 /*
- * The host's rules while the workers of a new run prepare. The *roster* is the numbered list of the
- * workers. A worker that is ready reports `facts`: its examples per class, and checksums of its
- * data and weights.
+ * The rules that the host, the tab that coordinates a run, applies while the workers of a new run
+ * prepare. A rule returns changes to the run's status, or null. The *roster* is the numbered list
+ * of the workers. A worker that is ready reports `facts`: its examples per class (`shards`), and
+ * checksums of its data and weights.
  */
 
 import { describeMissingClasses } from '../../../engine/index.ts'

@@ -34,6 +34,7 @@ export type ConstraintAction =
 /** A run's configuration, with what else constraints need in order to check it. */
 export interface CheckedRun extends RunConfig {
   algorithmDefinition: AlgorithmDefinition
+  /** The kind of data, such as images or text. Its `whyNot` says why a feature does not apply to it. */
   modality: Modality
   isSimulated?: boolean
   /** Whether the run is given the file of a trained model to begin from. */

@@ -38,8 +38,8 @@ import {
   warnIf,
 } from './constraint.ts'
 
-const CLIENTS_ARE_STATELESS = 'with clients, which keep no model between their rounds'
-const NO_CIFAR_WEIGHTS =
+const STATELESS_CLIENTS_REASON = 'with clients, which keep no model between their rounds'
+const NO_CIFAR_WEIGHTS_REASON =
   'a trained model is there for own images only, with the model cnn, 32 x 32 pixels and no whitening'
 
 /** Returns why all workers must have the same batch size, or a falsy value if they need not. */
@@ -111,7 +111,8 @@ export const trainingConstraints: Constraint[] = [
   ),
   dropStrictlyIf(
     'startFrom',
-    (run) => run.startFrom !== 'photos' && !canStartFromCifarWeights(run) && NO_CIFAR_WEIGHTS,
+    (run) =>
+      run.startFrom !== 'photos' && !canStartFromCifarWeights(run) && NO_CIFAR_WEIGHTS_REASON,
   ),
   refuseIf(
     'startFrom',
@@ -130,14 +131,14 @@ export const trainingConstraints: Constraint[] = [
   ),
   refuseIf('personal', (run) =>
     run.personal !== 'none' && usesClientSampling(run)
-      ? `allowed: none ${CLIENTS_ARE_STATELESS}`
+      ? `allowed: none ${STATELESS_CLIENTS_REASON}`
       : explainInvalidTensorGroup('personal', run),
   ),
   refuseIf('frozen', (run) => explainInvalidTensorGroup('frozen', run)),
   refuseIf(
     'fineTuneSteps',
     (run) =>
-      run.fineTuneSteps > 0 && usesClientSampling(run) && `allowed: 0 ${CLIENTS_ARE_STATELESS}`,
+      run.fineTuneSteps > 0 && usesClientSampling(run) && `allowed: 0 ${STATELESS_CLIENTS_REASON}`,
   ),
   dropIf(
     'fineTuneRate',

@@ -46,7 +46,9 @@ const VERSION_8_GRAPH_FEATURES = /"(frozen|kept|aliases)":\[|"fn":"(sqrt|recipro
 
 /**
  * Returns the version with which a configuration is stored: the oldest, from 3 on, in which it has
- * the same meaning. This lets earlier releases open it.
+ * the same meaning. This lets earlier releases open it. `trainerVersion`, `drawVersion` and
+ * `pipelineVersion` are settings with their own numbering, which select how a run trains, draws its
+ * shards and clients, and prepares the user's data.
  */
 export function findConfigVersion(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config

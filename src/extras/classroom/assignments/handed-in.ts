@@ -1,6 +1,6 @@
 /*
- * The store of the teacher's check: the submissions that have been opened, as single HTML files or
- * from ZIP archives.
+ * The store of the view in which a teacher checks homework. It holds the submissions (also called
+ * hand-ins) that have been opened, as single HTML files or from ZIP archives.
  */
 
 import { create } from 'zustand'
@@ -46,7 +46,7 @@ export function openSubmissionCheck(): void {
   showAssignmentView()
 }
 
-/** Shows the field for the name, which comes before the file is saved. */
+/** Shows the field in which a student types their name before saving the file to hand in. */
 export function openHandIn(): void {
   useSubmissions.setState({ shouldFocusName: true })
   showAssignmentView()
@@ -109,6 +109,10 @@ async function* extractPages(file: File, depth = 0): AsyncGenerator<File | Probl
       else yield { file: path, message: texts.expected }
     }
   } catch (error) {
+    /**
+     * Errors of `unpackZip` begin with the archive's name and a colon, and the name given above is
+     * empty.
+     */
     yield { file: file.name, message: getErrorMessage(error).replace(/^: /, '') }
   }
 }

@@ -169,12 +169,16 @@ export function describeTileDevice({ name, adapter }: BackendChoice): Device {
 }
 
 /** Lists the classes of which a worker holds the most images: "circle (120), star (80)". */
-export function formatLargestClasses(shard: number[], classNames: string[], count: number): string {
+export function formatLargestClasses(
+  shard: number[],
+  classNames: string[],
+  maxClassCount: number,
+): string {
   return shard
     .map((imageCount, label) => ({ imageCount, name: classNames[label] }))
     .filter(({ imageCount }) => imageCount > 0)
     .sort((a, b) => b.imageCount - a.imageCount)
-    .slice(0, count)
+    .slice(0, maxClassCount)
     .map(({ imageCount, name }) => `${name} (${imageCount})`)
     .join(', ')
 }
@@ -220,13 +224,13 @@ const MAX_CURVE_POINTS = 32
  * not finite are left out.
  */
 export function downsampleLoss({ steps }: Pick<WorkerMetrics, 'steps'>): number[] {
-  const points = Math.min(MAX_CURVE_POINTS, steps.length)
+  const pointCount = Math.min(MAX_CURVE_POINTS, steps.length)
   const curve: number[] = []
-  for (let point = 0; point < points; point++) {
+  for (let point = 0; point < pointCount; point++) {
     let sum = 0
     let count = 0
-    const end = Math.floor(((point + 1) * steps.length) / points)
-    for (let row = Math.floor((point * steps.length) / points); row < end; row++) {
+    const end = Math.floor(((point + 1) * steps.length) / pointCount)
+    for (let row = Math.floor((point * steps.length) / pointCount); row < end; row++) {
       const loss = steps.at(row, 'loss')
       if (!Number.isFinite(loss)) continue
       sum += loss

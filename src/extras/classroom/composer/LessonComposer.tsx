@@ -148,9 +148,9 @@ export function LessonComposer() {
 
 /** Lets the teacher start from an existing lesson: the one that is open, or a built-in one. */
 function TemplateSelect() {
-  const openPosition = useLab(({ lesson }) => lesson)
+  const openLessonPosition = useLab(({ lesson }) => lesson)
   // Only a lesson that came from a link or a file has a `code`: its encoded content.
-  const customLessons = openPosition?.code ? [openPosition.lesson] : []
+  const customLessons = openLessonPosition?.code ? [openLessonPosition.lesson] : []
   const lessons = [...customLessons, ...listLessons()]
   const startFrom = (lesson: Lesson | undefined) => lesson && startCompositionFrom(lesson)
   return (
@@ -328,12 +328,12 @@ function ShareSection({ composition }: { composition: Composition }) {
       </div>
     )
   const encodedLesson = encodeLesson(toLessonInput(composition))
-  const position = { lesson, step: 0, code: encodedLesson }
+  const lessonPosition = { lesson, step: 0, code: encodedLesson }
   const buildLink = () =>
     writeUrl(new URL(location.href), {
       draft: {},
       simulated: lesson.simulated,
-      lesson: position,
+      lesson: lessonPosition,
       ...omitHomeRoom(room),
     }).href
   return (

@@ -29,6 +29,8 @@ export const SECURE_AGGREGATION_WORKERS = 8
 /** The clipping norm and the noise multiplier, as the lab's form has them by default. */
 const DP_SGD_SETTINGS = { clip: 10, noise: 1 }
 
+const INITIAL_WEIGHTS_SEED = 42
+
 /** The attacker's current guess, as the bytes of an image. */
 export interface ShownGuess extends Pick<InversionGuess, 'step' | 'similarity'> {
   bytes: Uint8Array
@@ -51,7 +53,7 @@ export async function* runInversionAttack(
   const backend = await openBackend(await chooseBackend('simd'))
   const runner = backend.runner(model)
   const weights = runner.space.zeros()
-  weights.write(initialParameters(model, 42))
+  weights.write(initialParameters(model, INITIAL_WEIGHTS_SEED))
   try {
     const observedGradient = await computeObservedGradient(runner, weights, imageIndex, protection)
     for await (const { step, similarity, image: guess } of invertGradient(
@@ -150,6 +152,7 @@ async function loadSingleImageBatch(index: number): Promise<Batch> {
   const bytes = await loadTestImage(index)
   const labels = await shapes10.testLabels()
   return {
+    /** A crop of three zeros leaves the image as it is. */
     images: { bytes, crops: new Int8Array(3), table: buildNormalizationTable(shapes10.manifest) },
     labels: labels.subarray(index, index + 1),
   }

@@ -74,6 +74,7 @@ export async function* invertGradient(
       const guessGradient = await gradient.read()
       const guessNorm = norm(guessGradient)
       const similarity = dot(guessGradient, observed) / (guessNorm * observedNorm)
+      // `r` and `e` are those of the formula above: the direction dD/dg, and the step along it.
       const r = guessGradient.map(
         (value, k) => ((similarity * value) / guessNorm - observed[k] / observedNorm) / guessNorm,
       )
@@ -82,11 +83,13 @@ export async function* invertGradient(
         shiftedTheta.write(weights.map((weight, k) => weight + distance * r[k]))
         return imageGradient(shiftedTheta, batch, gradient)
       }
-      const [ahead, behind] = [
+      const [imageGradientAhead, imageGradientBehind] = [
         await computeShiftedImageGradient(e),
         await computeShiftedImageGradient(-e),
       ]
-      const pixelGradient = ahead.map((value, i) => (value - behind[i]) / (2 * e))
+      const pixelGradient = imageGradientAhead.map(
+        (value, i) => (value - imageGradientBehind[i]) / (2 * e),
+      )
       addTotalVariationGradient(pixelGradient, x, model.imageShape)
       adam.step(x, pixelGradient, getLearningRate(step))
       yield { step, image: x.slice(), similarity }

@@ -15,7 +15,9 @@ import {
 /** The measurements of one compressor. */
 export interface CompressorRow {
   compressor: string
+  /** The length of the vector. */
   size: number
+  /** The share of the entries that a sparsifier keeps; null for a compressor without that setting. */
   ratio: number | null
   /** The time of one compression, including the read from the device. */
   medianMs: number

@@ -99,7 +99,10 @@ const MAX_LISTED_KERNELS = 3
 /** How long each kernel is timed. */
 const KERNEL_SECONDS = 0.03
 
-/** Returns the engines to compare: the lab's own and TensorFlow.js, on the GPU if there is one. */
+/**
+ * Returns the engines to compare: the lab's own ('simd' and 'wgsl') and TensorFlow.js ('wasm' and
+ * 'webgpu'), on the GPU if there is one.
+ */
 export async function listAvailableEngines(): Promise<BackendName[]> {
   const { hardware } = await chooseBackend('auto', true)
   if (!hardware) return ['simd', 'wasm']
@@ -179,7 +182,7 @@ async function* compareEngines(
   const batch = await createBenchBatch(result.batch, model)
   const roundSpeedsByEngine = new Map<EngineSpeed, number[]>()
   let startMs = 0
-  const turns = measureInTurns<EngineSpeed, BackendLoop>(speeds, {
+  const measurements = measureInTurns<EngineSpeed, BackendLoop>(speeds, {
     async open(speed) {
       startMs = performance.now()
       const backend = await openEngine(speed.engine)
@@ -208,19 +211,19 @@ async function* compareEngines(
     close: (loop) => loop.dispose(),
     onFailure: (speed, problem) => Object.assign(speed, { imagesPerSecond: null, problem }),
   })
-  for await (const _ of turns) yield result
+  for await (const _ of measurements) yield result
 }
 
 async function measureStepBottlenecks(
   result: DeviceSpeed,
-  model: ModelName,
+  modelName: ModelName,
   { choice, kernels: variants }: SelectedBackend,
 ): Promise<StepBottlenecks> {
-  const network = buildModel(model, shapes10.manifest)
-  const batch = await createBenchBatch(result.batch, network)
+  const builtModel = buildModel(modelName, shapes10.manifest)
+  const batch = await createBenchBatch(result.batch, builtModel)
   const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(
     choice,
-    network,
+    builtModel,
     batch,
     KERNEL_SECONDS,
     variants,
@@ -230,7 +233,7 @@ async function measureStepBottlenecks(
   const dispatches = isWgsl(choice.name)
     ? (await loadGpuEstimator()).listDispatchWork({
         backend: choice.name,
-        model: network,
+        model: builtModel,
         batch: result.batch,
         workers: 1,
         kernels: variants,
@@ -272,9 +275,10 @@ async function measureMemoryBandwidth(backend: Backend): Promise<number> {
     const singleMs = await timeAdditions(1)
     const repetitions = Math.min(1_000, Math.ceil(BANDWIDTH_TEST_MS / Math.max(0.1, singleMs)))
     // The difference cancels the fixed cost of starting and of reading the result.
-    const ms = ((await timeAdditions(1 + repetitions)) - (await timeAdditions(1))) / repetitions
+    const msPerAddition =
+      ((await timeAdditions(1 + repetitions)) - (await timeAdditions(1))) / repetitions
     const movedBytes = 3 * Float32Array.BYTES_PER_ELEMENT * BANDWIDTH_VECTOR_SIZE
-    return movedBytes / Math.max(ms, 1e-3) / 1e6
+    return movedBytes / Math.max(msPerAddition, 1e-3) / 1e6
   } finally {
     v.dispose()
     w.dispose()
@@ -283,7 +287,7 @@ async function measureMemoryBandwidth(backend: Backend): Promise<number> {
 
 /**
  * Returns the batch on which all engines train: unnormalized images of the synthetic data set
- * Shapes-10, or random bytes for a text model.
+ * Shapes-10, or random bytes for a text model, whose `positions` is its context length.
  */
 export async function createBenchBatch(
   count: number,
@@ -297,6 +301,7 @@ export async function createBenchBatch(
   const { manifest } = shapes10
   const images = {
     bytes: await shapes10.testImages(count),
+    /** A crop has three numbers for each image. Zeros leave the image as it is. */
     crops: new Int8Array(count * 3),
     table: buildNormalizationTable(manifest),
   }

@@ -30,7 +30,7 @@ export function createPeftFiles(
       `this ${trainedModel.model} has no adapters for PEFT; allowed: ${backbone.name} with a LoRA rank above 0`,
     )
   const { loraRank, loraAlpha, inputSize } = pickLoraSettings(trainedModel)
-  const modules = new Set<string>()
+  const targetModules = new Set<string>()
   const tensors = listTensors(buildTrainedModel(trainedModel), trainedModel.weights).flatMap(
     (tensor): Tensor | Tensor[] => {
       if (tensor.name === 'head.bias') return { ...tensor, name: `${TENSOR_PREFIX}classifier.bias` }
@@ -40,13 +40,14 @@ export function createPeftFiles(
         return toTorchMatrix(tensor, `${TENSOR_PREFIX}classifier.weight`, 2 * backbone.width)
       // An adapter's tensor is named after its transformer block, the layer in it, and its LoRA
       // matrix.
-      const [block, target, factor] = tensor.name.split('.')
-      const module = `dinov2.encoder.layer.${block}.${target === 'fc1' ? 'mlp' : 'attention.attention'}.${target}`
+      const [block, layer, loraMatrix] = tensor.name.split('.')
+      const moduleName = `dinov2.encoder.layer.${block}.${layer === 'fc1' ? 'mlp' : 'attention.attention'}.${layer}`
+      const newerModuleName = moduleName.replace(/attention\.(.)\w+$/, '$1_proj')
       // Later versions of transformers call the projections q_proj, k_proj and v_proj. PEFT renames
       // nothing, so the adapter has both names.
-      return [...new Set([module, module.replace(/attention\.(.)\w+$/, '$1_proj')])].map((name) => {
-        modules.add(name)
-        return toTorchMatrix(tensor, `${TENSOR_PREFIX}${name}.${factor}.weight`)
+      return [...new Set([moduleName, newerModuleName])].map((name) => {
+        targetModules.add(name)
+        return toTorchMatrix(tensor, `${TENSOR_PREFIX}${name}.${loraMatrix}.weight`)
       })
     },
   )
@@ -55,7 +56,7 @@ export function createPeftFiles(
     base_model_name_or_path: `facebook/${backbone.name}`,
     r: loraRank,
     lora_alpha: loraAlpha,
-    target_modules: [...modules],
+    target_modules: [...targetModules],
     modules_to_save: ['classifier'],
     inference_mode: true,
   }

@@ -38,6 +38,7 @@ const BFLOAT16 = 16
 
 function decodeFloat16(bits: number): number {
   const sign = bits & 0x8000 ? -1 : 1
+  // After the sign, a float16 has 5 bits of exponent and 10 bits of fraction.
   const exponent = (bits >> 10) & 31
   const fraction = bits & 1_023
   if (exponent === 31) return fraction ? Number.NaN : sign * Number.POSITIVE_INFINITY
@@ -189,6 +190,7 @@ export function foldPointwiseOperator(op: string, inputs: Constant[]): Constant 
   if (!compute) return null
   const shape = computeBroadcastShape(...inputs.map(({ shape }) => shape))
   const operands = inputs.map((input) => broadcastConstant(input, shape).values)
+  // The result has the type of the first operand. The first input of `Where` is its condition.
   const { isInteger } = inputs[op === 'Where' ? 1 : 0]
   const valueAt = (i: number) => compute(...operands.map((values) => values[i]))
   return createConstant(shape, isInteger ? (i) => Math.trunc(valueAt(i)) : valueAt, isInteger)

@@ -113,6 +113,7 @@ function describeHead(graph: LayerGraph, config: RunConfig): string[] {
     return [
       `The model has ${countHeadClasses(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,
     ]
+  // `out` is the head's number of outputs.
   return head?.out === 1
     ? [
         `The model’s single logit stands for the class ${quoteValue(classNames[1])}, and is trained with the binary cross-entropy.`,

@@ -145,7 +145,9 @@ async function embedWorkerData(
     shard,
     clients: data.clients && createInMemoryClients(shard, data.clients.starts),
     test,
-    // With feature skew, each worker would have to embed all test images again.
+    // `local` describes the worker's own distribution, for the personalized accuracy. It is dropped
+    // if it has test images of its own: with feature skew, each worker would have to embed all test
+    // images again.
     local: data.local?.test || data.local?.split ? undefined : data.local,
     shown: { shard: data.shard, test: data.test },
   }

@@ -26,6 +26,7 @@ export function findFirstCopies(
   const bytesPerExample = images.length / length
   if (length === 0 || (layout && countPossibleRows(images, bytesPerExample, layout) < length))
     return null
+  // A table's `fingerprints` tell apart different rows that quantize to the same features.
   const rowHashes = fingerprints && new Uint32Array(fingerprints.slice().buffer)
   const areExamplesEqual = (a: number, b: number) => {
     for (let i = 0; i < bytesPerExample; i++)
@@ -42,6 +43,7 @@ export function findFirstCopies(
     let hash = mixBits(
       labels[position] +
         (rowHashes?.[position] ?? 0) +
+        /** A regression target is scaled so that its fraction enters the integer hash. */
         Math.round(2 ** 24 * (targets?.[position] ?? 0)),
     )
     for (let i = position * bytesPerExample; i < (position + 1) * bytesPerExample; i++)

@@ -54,7 +54,10 @@ export interface PartitionedExamples {
   provenance: Pick<Provenance, 'fingerprint' | 'split'>
   /** Returns the positions of the test examples among those of all parts. */
   getTestPositions(): Set<number>
-  /** Returns the partition, in the form that the setting `indices` takes. */
+  /**
+   * Returns the partition as the setting `indices` takes it: for each worker, the indices of its
+   * examples in the user's files.
+   */
   getIndices(): number[][]
 }
 
@@ -79,34 +82,39 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
   const trainPositions = [...allExamples.labels.keys()].filter(
     (position) => !givenUses || givenUses[position] === EXAMPLE_USE.train,
   )
-  const positionsByRank = areShards
+  const assignedPositionsByRank = areShards
     ? groupByPart(parts, trainPositions)
     : drawShards(pool, allExamples, trainPositions, firstCopyPositions, config)
   // With the partition `own-indices`, the user may list the test examples of each worker.
-  const listedTests = getOwnIndices(config)?.tests
+  const listedTestIndices = getOwnIndices(config)?.tests
   // The test positions of each worker, if the partition or the files prescribe them.
-  let givenTests: number[][] | undefined
-  if (listedTests) {
+  let givenTestPositionsByRank: number[][] | undefined
+  if (listedTestIndices) {
     const fileIndices = trainPositions.map((position, i) => pool.indices?.[position] ?? i)
-    givenTests = resolveIndexLists(listedTests, fileIndices, MIN_TESTS_PER_WORKER).map(
-      (positionList) => positionList.map((i) => trainPositions[i]),
-    )
+    givenTestPositionsByRank = resolveIndexLists(
+      listedTestIndices,
+      fileIndices,
+      MIN_TESTS_PER_WORKER,
+    ).map((positionList) => positionList.map((i) => trainPositions[i]))
   } else if (givenUses) {
-    givenTests = assignTestExamples(
-      positionsByRank,
+    givenTestPositionsByRank = assignTestExamples(
+      assignedPositionsByRank,
       givenUses,
       allExamples.labels,
       areShards ? listPartIndices(parts) : pool.owners,
     )
   }
-  const positions = givenTests
-    ? positionsByRank.map((positionList, rank) => [...positionList, ...givenTests[rank]])
-    : positionsByRank
-  const shards = positions.map((positionList, rank): Examples => {
-    if (givenTests)
+  const shardPositionsByRank = givenTestPositionsByRank
+    ? assignedPositionsByRank.map((positionList, rank) => [
+        ...positionList,
+        ...givenTestPositionsByRank[rank],
+      ])
+    : assignedPositionsByRank
+  const shards = shardPositionsByRank.map((positionList, rank): Examples => {
+    if (givenTestPositionsByRank)
       return {
         ...selectExamples(allExamples, positionList),
-        isTest: new Uint8Array(positionList.length).fill(1, positionsByRank[rank].length),
+        isTest: new Uint8Array(positionList.length).fill(1, assignedPositionsByRank[rank].length),
       }
     return {
       ...(areShards ? parts[rank] : selectExamples(allExamples, positionList)),
@@ -116,27 +124,37 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     }
   })
 
-  const getTestPositions = createTestPositionGetter(shards, toTypedArrays(positions), config)
+  const getTestPositions = createTestPositionGetter(
+    shards,
+    toTypedArrays(shardPositionsByRank),
+    config,
+  )
   const unassignedCount =
-    trainPositions.length - new Set((listedTests ? positions : positionsByRank).flat()).size
+    trainPositions.length -
+    new Set((listedTestIndices ? shardPositionsByRank : assignedPositionsByRank).flat()).size
   const notes = [
     unassignedCount > 0 &&
       `Left out ${unassignedCount} of the ${examplesNoun}, which the partition gives to no worker.`,
-    listedTests &&
+    listedTestIndices &&
       givenUses &&
       'The partition gives each worker a test split, so the test set of the files is not used.',
-    !givenTests &&
+    !givenTestPositionsByRank &&
       Number(getOwnIndices(config)?.sharedCount) > 0 &&
       `One worker may be tested on ${examplesNoun} from which another learns. Give each shard a test split.`,
     firstCopyPositions &&
-      describeDuplicates(firstCopyPositions, positions, getTestPositions(), examplesNoun),
+      describeDuplicates(
+        firstCopyPositions,
+        shardPositionsByRank,
+        getTestPositions(),
+        examplesNoun,
+      ),
     parent && describeParentSplit(parent, parentTestPositions !== null, config),
   ].filter((note) => typeof note === 'string')
   const fingerprint = computePublicFingerprint(
     allExamples,
     findDifferentialPrivacy(config) !== null,
   )
-  const getIndices = createIndicesGetter(toTypedArrays(positionsByRank), pool.indices)
+  const getIndices = createIndicesGetter(toTypedArrays(assignedPositionsByRank), pool.indices)
   return {
     shards,
     notes,

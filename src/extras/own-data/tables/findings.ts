@@ -110,7 +110,7 @@ function scorePredictions(
  */
 export function isSignificantDifference(a: TableScore, b: TableScore): boolean {
   const meanDifference = a.value - b.value
-  const squares = sum(
+  const sumOfSquaredDeviations = sum(
     a.byRow.map(
       (score, row) =>
         (score - b.byRow[row] - meanDifference) * (score - b.byRow[row] - meanDifference),
@@ -118,7 +118,8 @@ export function isSignificantDifference(a: TableScore, b: TableScore): boolean {
   )
   const rowCount = a.byRow.length
   return (
-    rowCount > 1 && Math.abs(meanDifference) > 2 * Math.sqrt(squares / (rowCount - 1) / rowCount)
+    rowCount > 1 &&
+    Math.abs(meanDifference) > 2 * Math.sqrt(sumOfSquaredDeviations / (rowCount - 1) / rowCount)
   )
 }
 

@@ -51,6 +51,7 @@ export async function* continueText(
 ): AsyncGenerator<string> {
   const model = buildTrainedModel(trainedModel)
   const { name, positions: contextLength } = model
+  // A model of images has only one position.
   if (contextLength === 1)
     throw new LabError(
       'model',

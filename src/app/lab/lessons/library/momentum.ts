@@ -8,6 +8,7 @@
 import type { LessonInput } from '../schema.ts'
 import { createCifarEdition } from './on-cifar.ts'
 
+/** `beta` is the momentum. `s` chooses its kind: 0 is heavy ball, and 1 is Nesterov. */
 const configureDSum = (beta: number, s: number) => ({
   algorithm: { id: 'd-sum', beta, s, localSteps: 1 },
 })

@@ -39,7 +39,7 @@ export function NewComparison() {
       help={words.createHelp}
       empty={refusal}
     >
-      {config && <Variations config={config} />}
+      {config && <ComparisonForm config={config} />}
     </Card>
   )
 }
@@ -48,10 +48,10 @@ export function NewComparison() {
  * This many values are listed before "Show all". For algorithms, they are the papers' and the
  * recommended ones.
  */
-const INITIALLY_LISTED = 9
-const seedCounts = { 1: '1', 2: '2', 3: '3', 5: '5', 10: '10' }
+const INITIALLY_LISTED_COUNT = 9
+const seedCountOptions = { 1: '1', 2: '2', 3: '3', 5: '5', 10: '10' }
 
-function Variations({ config }: { config: RunConfig }) {
+function ComparisonForm({ config }: { config: RunConfig }) {
   const actions = useActions()
   const simulated = useLab((state) => state.simulated)
   const fields = useMemo(() => listVariableFields(config, simulated), [config, simulated])
@@ -59,8 +59,8 @@ function Variations({ config }: { config: RunConfig }) {
   const field = fields.find((candidate) => candidate.path === path) ?? fields[0]
   const [checkedValuesByKey, setCheckedValuesByKey] = useState<Record<string, string[]>>({})
   const [typedText, setTypedText] = useState('')
-  const [seeds, setSeeds] = useState('3')
-  const [controls, setControls] = useState<ControlId[]>([])
+  const [seedCountText, setSeedCountText] = useState('3')
+  const [controlRunIds, setControlRunIds] = useState<ControlId[]>([])
 
   const [showsAll, setShowsAll] = useState(false)
 
@@ -74,8 +74,8 @@ function Variations({ config }: { config: RunConfig }) {
   const sweepText = writeComparisonSweep(config, {
     path: field.path,
     values,
-    seeds: Number(seeds),
-    controls,
+    seeds: Number(seedCountText),
+    controls: controlRunIds,
   })
   const planning = useMemo(() => planComparison(sweepText), [sweepText])
   const problems = values.length === 0 ? [words.noValue] : planning.problems
@@ -83,8 +83,8 @@ function Variations({ config }: { config: RunConfig }) {
   const visibleValues = offeredValues.filter(
     (value, i) =>
       showsAll ||
-      offeredValues.length <= INITIALLY_LISTED + 1 ||
-      i < INITIALLY_LISTED ||
+      offeredValues.length <= INITIALLY_LISTED_COUNT + 1 ||
+      i < INITIALLY_LISTED_COUNT ||
       value === currentValue ||
       checkedValues.includes(value),
   )
@@ -141,9 +141,19 @@ function Variations({ config }: { config: RunConfig }) {
       <Group gap="8px 24px" align="end">
         <fieldset>
           <legend>{words.seeds}</legend>
-          <Choice label={words.seeds} options={seedCounts} value={seeds} onChange={setSeeds} />
+          <Choice
+            label={words.seeds}
+            options={seedCountOptions}
+            value={seedCountText}
+            onChange={setSeedCountText}
+          />
         </fieldset>
-        <Checkbox.Group size="xs" label={words.controls} value={controls} onChange={setControls}>
+        <Checkbox.Group
+          size="xs"
+          label={words.controls}
+          value={controlRunIds}
+          onChange={setControlRunIds}
+        >
           <Group gap={12} py={6}>
             {controlIds.map((id) => (
               <Checkbox key={id} value={id} label={words.controlNames[id]} />

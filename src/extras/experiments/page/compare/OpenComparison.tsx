@@ -26,6 +26,7 @@ import { comparisonTexts as words } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
 
 export function OpenComparison({ comparison }: { comparison: Comparison }) {
+  // `comparison.text` describes the sweep, and the plan lists the runs that it needs.
   const { plan, problems } = useMemo(() => planComparison(comparison.text), [comparison.text])
   if (plan) return <PlannedComparison comparison={comparison} plan={plan} />
   return (
@@ -63,7 +64,9 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
     [comparison.reported, plan],
   )
   const showsReported = reportedRecords !== undefined && missingCount > 0
-  const matchesByRun = reportedRecords ? compareWithReported(reportedRecords, doneRuns) : []
+  const agreesWithReportedByRun = reportedRecords
+    ? compareWithReported(reportedRecords, doneRuns)
+    : []
   const shownRecords = showsReported ? reportedRecords : records
   const curves = useChartColors(
     useMemo(() => buildPlanCurves(plan, shownRecords ?? new Map()), [plan, shownRecords]),
@@ -128,10 +131,16 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
           </p>
         )}
         {reportedRecords && (
-          <p className={matchesByRun.includes(false) ? 'note warn' : 'note'} role="status">
+          <p
+            className={agreesWithReportedByRun.includes(false) ? 'note warn' : 'note'}
+            role="status"
+          >
             {showsReported ? words.reported : words.repeated}{' '}
-            {matchesByRun.length > 0 &&
-              words.agreement(matchesByRun.filter(Boolean).length, matchesByRun.length)}
+            {agreesWithReportedByRun.length > 0 &&
+              words.agreement(
+                agreesWithReportedByRun.filter(Boolean).length,
+                agreesWithReportedByRun.length,
+              )}
           </p>
         )}
         {!simulated &&

@@ -12,12 +12,14 @@ import {
 import { quadraticPresets } from '../problem.ts'
 
 export interface ExperimentQuery {
+  /** The settings as the user types them, by field. */
   texts: ExperimentText
   /** The errors in the query. Those fields keep their defaults. */
   problems: ConfigIssue[]
 }
 
 const MAX_FIELD_LENGTH = 200
+const MAX_SHOWN_NAME_LENGTH = 60
 
 /** Parses an untrusted query. Never throws. */
 export function parseExperimentQuery(query: URLSearchParams): ExperimentQuery {
@@ -28,7 +30,7 @@ export function parseExperimentQuery(query: URLSearchParams): ExperimentQuery {
     if (field) texts[field] = text.slice(0, MAX_FIELD_LENGTH)
     else
       problems.push({
-        field: name.slice(0, 60),
+        field: name.slice(0, MAX_SHOWN_NAME_LENGTH),
         message: 'not a field of this experiment; left out',
       })
   }

@@ -20,10 +20,15 @@ export async function listPackedImages(
   options: PackedOptions,
   order: ClassOrder,
 ): Promise<Omit<ImageListing, 'leftOut'>> {
-  const { parts, names, range, notes } = await readPackedImages(folder, packedFiles, options)
+  const {
+    parts,
+    names: classNames,
+    range: pixelRange,
+    notes,
+  } = await readPackedImages(folder, packedFiles, options)
   const classes = sortClasses(
     folder,
-    names.map((name) => ({ name, folder: name, positions: [] })),
+    classNames.map((name) => ({ name, folder: name, positions: [] })),
     order,
   )
   const labelByName = new Map<string | null, number>(
@@ -50,7 +55,9 @@ export async function listPackedImages(
     sources: rows.map(
       ({ part, row, label }): ImageSource =>
         async () =>
-          label === undefined ? 'no label' : ((await part.readImage(row, range)) ?? 'no image'),
+          label === undefined
+            ? 'no label'
+            : ((await part.readImage(row, pixelRange)) ?? 'no image'),
     ),
     labels: Uint8Array.from(rows, ({ label = 0 }) => label),
     splits: rows.map(({ part }) => part.split ?? null),

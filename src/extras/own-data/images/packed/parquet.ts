@@ -22,15 +22,20 @@ import {
 import { type PackedReader, toLabelNames } from './reader.ts'
 
 /** A whole row group is held in memory. `datasets` writes about 100 images into one. */
-const MAX_GROUP_BYTES = 1_000_000_000
-const LABEL_COLUMNS = ['label', 'labels', 'fine_label', 'character', 'class', 'target']
+const MAX_ROW_GROUP_BYTES = 1_000_000_000
+const LABEL_COLUMN_NAMES = ['label', 'labels', 'fine_label', 'character', 'class', 'target']
 
 const huggingFaceMetadataSchema = z.object({
   info: z.object({ features: z.record(z.string(), z.unknown()) }),
 })
 const classLabelSchema = z.object({ names: z.array(z.string()) })
 
-export const readParquet: PackedReader = async ({ path: name, content }, reserve, ownersColumn) => {
+/** `ownersColumn` optionally names a column that says who owns each image, such as its writer. */
+export const readParquet: PackedReader = async (
+  { path: name, content },
+  reserveMemory,
+  ownersColumn,
+) => {
   const file = {
     byteLength: content.size,
     slice: (start: number, end = content.size) => content.slice(start, end).arrayBuffer(),
@@ -39,11 +44,11 @@ export const readParquet: PackedReader = async ({ path: name, content }, reserve
   // The first row of each row group, followed by the total number of rows.
   const groupStarts = [0]
   for (const { num_rows, total_byte_size } of metadata.row_groups) {
-    if (total_byte_size > MAX_GROUP_BYTES)
+    if (total_byte_size > MAX_ROW_GROUP_BYTES)
       throw new TextError(
-        `has a row group of ${total_byte_size} bytes; allowed: ${MAX_GROUP_BYTES}`,
+        `has a row group of ${total_byte_size} bytes; allowed: ${MAX_ROW_GROUP_BYTES}`,
       )
-    reserve({ images: Math.abs(Number(num_rows)) })
+    reserveMemory({ images: Math.abs(Number(num_rows)) })
     groupStarts.push(groupStarts[groupStarts.length - 1] + Number(num_rows))
   }
   const readColumn = async (
@@ -139,6 +144,7 @@ function identifyColumns(metadata: FileMetaData) {
   const features =
     huggingFaceMetadataSchema.safeParse(JSON.parse(json ?? 'null')).data?.info.features ?? {}
   const findClassNames = (name: string) => classLabelSchema.safeParse(features[name]).data?.names
+  // Images are either raw bytes without a further type such as string, or structs with `bytes`.
   const imageColumns = columns
     .filter(({ element: { type, converted_type, logical_type }, children }) =>
       type === 'BYTE_ARRAY'
@@ -150,7 +156,8 @@ function identifyColumns(metadata: FileMetaData) {
   const imageColumn =
     getOnlyItem(imageColumns) ?? imageColumns.find((name) => ['image', 'img'].includes(name))
   const labelColumn =
-    LABEL_COLUMNS.find((name) => names.includes(name)) ?? getOnlyItem(names.filter(findClassNames))
+    LABEL_COLUMN_NAMES.find((name) => names.includes(name)) ??
+    getOnlyItem(names.filter(findClassNames))
   if (imageColumn === undefined || labelColumn === undefined)
     throw new TextError(
       `has the columns ${formatNameList(names)}; allowed: one with the bytes of images, and one called label or of the type ClassLabel`,

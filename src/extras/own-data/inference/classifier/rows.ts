@@ -39,24 +39,24 @@ export function setUpTablePage(trainedModel: TableModel): void {
   )
   findElement('#table').hidden = false
 
-  let latestRequest = 0
+  let latestRequestNumber = 0
   let timer = 0
   const updatePrediction = async () => {
-    const request = ++latestRequest
+    const requestNumber = ++latestRequestNumber
     const { row, problems } = parseFormRow(
       layout,
       new Map(fields.map(({ column, control }) => [column.name, control.value])),
     )
     for (const [i, { column, control, remark }] of fields.entries()) {
       const cell = row.columns[i]
-      const isFar =
+      const isFarFromMean =
         column.kind === 'number' &&
         cell.kind === 'number' &&
         Math.abs(cell.values[0] - column.mean) > MAX_PLAUSIBLE_DEVIATIONS * column.deviation
       control.setAttribute('aria-invalid', String(problems.has(column.name)))
       remark.textContent =
         problems.get(column.name) ??
-        (isFar
+        (isFarFromMean
           ? `This is far from the mean, ${formatPlainNumber(column.mean)}. Is the unit right?`
           : '')
     }
@@ -66,7 +66,7 @@ export function setUpTablePage(trainedModel: TableModel): void {
       return
     }
     const [prediction] = await predictTableRows(trainedModel, row)
-    if (request !== latestRequest) return
+    if (requestNumber !== latestRequestNumber) return
     const filledCount = fields.filter(({ control }) => control.value.trim() !== '').length
     findElement('#known').textContent =
       `From ${filledCount} of ${fields.length} fields. Empty ones count as unknown.`
@@ -75,9 +75,11 @@ export function setUpTablePage(trainedModel: TableModel): void {
       return
     }
     const { probabilities } = prediction
-    const ranking = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
-    showProbabilities(probabilities, ranking)
-    message.textContent = `Most likely: ${classNames[ranking[0]]} (${Math.round(100 * probabilities[ranking[0]])} %)`
+    const classesByProbability = [...classNames.keys()].sort(
+      (a, b) => probabilities[b] - probabilities[a],
+    )
+    showProbabilities(probabilities, classesByProbability)
+    message.textContent = `Most likely: ${classNames[classesByProbability[0]]} (${Math.round(100 * probabilities[classesByProbability[0]])} %)`
   }
   const schedulePrediction = (delayMs: number) => {
     clearTimeout(timer)

@@ -150,13 +150,13 @@ function OwnerSelector({
   source: ChosenFiles
 }) {
   const { fileTables, ownerTables } = useOwnTable()
-  const columns = useMemo(
+  const ownerColumnChoices = useMemo(
     () => (fileTables.length === 1 ? listOwnerColumns(fileTables[0]) : null),
     [fileTables],
   )
   return (
     <Group gap={8} grow align="start">
-      {columns && (
+      {ownerColumnChoices && (
         <NativeSelect
           label={words.owners}
           value={ownerColumn}
@@ -164,7 +164,7 @@ function OwnerSelector({
           data={[
             { value: '', label: words.undivided },
             { value: ROUND_ROBIN, label: words.roundRobin },
-            ...columns.map(({ name }) => ({ value: name, label: words.byColumn(name) })),
+            ...ownerColumnChoices.map(({ name }) => ({ value: name, label: words.byColumn(name) })),
           ]}
         />
       )}
@@ -185,10 +185,11 @@ function ReadOptionsForm({ source }: { source: ChosenFiles }) {
   const [options, setOptions] =
     useState<Pick<ChosenFiles, 'missing' | 'notMissing' | 'sheet' | 'types'>>(source)
   const { missing, notMissing = '', sheet, types = [] } = options
-  const names = useOwnTable(({ fileTables }) => fileTables)[0].columns.map(({ name }) => name)
-  const [selectedName, selectName] = useState('')
-  const name = names.includes(selectedName) ? selectedName : names[0]
+  const columnNames = useOwnTable(({ fileTables }) => fileTables)[0].columns.map(({ name }) => name)
+  const [selectedColumnName, selectColumnName] = useState('')
+  const name = columnNames.includes(selectedColumnName) ? selectedColumnName : columnNames[0]
   const setType = (value: string) => {
+    // The list is empty if the value is no type, which removes the user's choice for this column.
     const newEntry = columnTypes.flatMap((type) => (type === value ? [{ name, type }] : []))
     setOptions({
       ...options,
@@ -226,8 +227,8 @@ function ReadOptionsForm({ source }: { source: ChosenFiles }) {
             <NativeSelect
               label={words.columnToType}
               value={name}
-              data={names}
-              onChange={({ currentTarget }) => selectName(currentTarget.value)}
+              data={columnNames}
+              onChange={({ currentTarget }) => selectColumnName(currentTarget.value)}
             />
             <NativeSelect
               label={words.columnType}

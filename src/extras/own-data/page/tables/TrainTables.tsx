@@ -27,13 +27,15 @@ export function TrainTables() {
   const hasTable = useOwnTable(({ tabTable }) => tabTable !== null)
   const isTrained = useTableResults(({ trained }) => trained !== null)
   const [model, setModel] = useState<keyof typeof words.models>('')
-  const [isPrivate, setPrivate] = useState(false)
+  const [usesDifferentialPrivacy, setUsesDifferentialPrivacy] = useState(false)
+  // `tableMatch` says which tables can take part (`members`), and their target and feature columns
+  // (`selection`).
   const workerCount = tableMatch?.members.length ?? 0
   const isRunning: boolean = isActive(run)
   const { learnFromTables } = useDataActions()
   // If the host refuses the run, the user sees a notice, so the error is ignored here.
   const start = () =>
-    void learnFromTables({ model: model || undefined, isPrivate }).catch(
+    void learnFromTables({ model: model || undefined, isPrivate: usesDifferentialPrivacy }).catch(
       logIgnored('run', 'starting a run'),
     )
   const describePrivacy = () => {
@@ -91,8 +93,8 @@ export function TrainTables() {
           <Checkbox
             label={words.private}
             description={words.privateHelp}
-            checked={isPrivate}
-            onChange={({ currentTarget }) => setPrivate(currentTarget.checked)}
+            checked={usesDifferentialPrivacy}
+            onChange={({ currentTarget }) => setUsesDifferentialPrivacy(currentTarget.checked)}
           />
         </>
       )}

@@ -36,6 +36,7 @@ function useModelOptions(run: ShownRun | null): ModelOption[] {
   const models = useInsight((state) => (run && state.runId === run.id ? state.models : null))
   const openedModel = useWriting((state) => state.openedModel)
   const options: ModelOption[] = []
+  // `models` is keyed by rank. Each worker's entry has its own weights and the averaged ones.
   const firstWorkerModels = models?.get(Math.min(...models.keys()))
   if (run && models && firstWorkerModels) {
     options.push({

@@ -49,6 +49,7 @@ export const writingTexts = {
   quotedPrompt: (beginning: string) => (beginning === '' ? '' : `“${beginning.trimEnd()} …”`),
   after: (step: string) => `After ${step}`,
   bits: (bits: string) => `${bits} bits a character`,
+  /** A canary is a secret code planted in the training texts, to measure memorization. */
   canaryRank: (code: string, { rank, codes }: Exposure) =>
     rank === 1
       ? `Of all ${formatCount(codes)} possible codes, it finds ${code} the likeliest.`

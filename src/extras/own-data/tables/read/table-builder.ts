@@ -25,7 +25,7 @@ import {
 
 /** Totals and footnotes are searched for among this many rows at the end. */
 const MAX_FOOTER_ROWS = 30
-const SUMMARY_WORD =
+const SUMMARY_WORD_REGEX =
   /^(?:(?:grand |sub)?totals?|totale|totaal|sum|summe|suma|somme|gesamt(?:summe|ergebnis)?|insgesamt|ergebnis|mean|average|avg|median|mittelwert|durchschnitt|moyenne|count|anzahl|min(?:imum)?|max(?:imum)?|std|Σ|Ø)(?!\p{L})/iu
 
 const formatInteger = (value: number) => value.toLocaleString('en-US')
@@ -79,6 +79,7 @@ export class TableBuilder {
 
   /**
    * @param separator null for an Excel file, whose cells cannot shift into other columns
+   * @param options with `isLegacy`, cells are read by the older rules of `pipelineVersion` 5
    * @param minRowCount a lower bound on the number of rows, if one is known
    */
   constructor(
@@ -148,10 +149,13 @@ export class TableBuilder {
     for (const row of leadingRows.filter((_, i) => i !== headerRow))
       this.tallies.aboveTable.add(row)
     this.header = headerRow === null ? [] : leadingRows[headerRow].cells
-    const lengths = rows.map(({ cells }) => cells.length).sort((a, b) => a - b)
-    let width = Math.max(this.header.length, lengths.at(-1) ?? 0)
+    const sortedRowLengths = rows.map(({ cells }) => cells.length).sort((a, b) => a - b)
+    // An Excel table is as wide as its longest row. A text file without a header has the median
+    // length of its rows.
+    let width = Math.max(this.header.length, sortedRowLengths.at(-1) ?? 0)
     if (this.separator !== null)
-      width = headerRow === null ? lengths[lengths.length >> 1] : this.inferWidth(rows)
+      width =
+        headerRow === null ? sortedRowLengths[sortedRowLengths.length >> 1] : this.inferWidth(rows)
     if (headerRow === null)
       this.notes.push('Found no names of columns, so they are called by their numbers.')
 
@@ -214,7 +218,8 @@ export class TableBuilder {
   /** Stores the buffered rows, except for the totals and remarks at the end. */
   private storeLastRows(columns: ColumnBuilder[]): void {
     const { bufferedRows } = this
-    const isWide = Math.max(0, ...bufferedRows.map(({ cells }) => countFilledCells(cells))) > 2
+    const hasMoreThanTwoColumns =
+      Math.max(0, ...bufferedRows.map(({ cells }) => countFilledCells(cells))) > 2
     const isFooterRow = (position: number) => {
       const { cells } = bufferedRows[position]
       const column = cells.findIndex((cell) => cell !== '')
@@ -223,15 +228,19 @@ export class TableBuilder {
       if (classifyCell(cells[column]) !== 'word' || columns[column]?.hasWord(text)) return false
       if (bufferedRows.slice(0, position).some((row) => row.cells[column] === text)) return false
       const otherKinds = cells.slice(column + 1).map(classifyCell)
-      if (SUMMARY_WORD.test(text) && !otherKinds.includes('word')) return true
+      if (SUMMARY_WORD_REGEX.test(text) && !otherKinds.includes('word')) return true
+      const looksLikeFootnote = /^[*(]|:/.test(text)
       const isShort =
-        cells.length < columns.length && (!otherKinds.includes('value') || /^[*(]|:/.test(text))
-      return isShort || (isWide && countFilledCells(cells) === 1)
+        cells.length < columns.length && (!otherKinds.includes('value') || looksLikeFootnote)
+      return isShort || (hasMoreThanTwoColumns && countFilledCells(cells) === 1)
     }
-    let end = bufferedRows.length
-    while (end > 1 && isFooterRow(end - 1)) end--
+    let footerStart = bufferedRows.length
+    while (footerStart > 1 && isFooterRow(footerStart - 1)) footerStart--
     for (const [position, row] of bufferedRows.entries()) {
-      if (position >= end || (position === end - 1 && this.isTotalsRow(row, columns)))
+      if (
+        position >= footerStart ||
+        (position === footerStart - 1 && this.isTotalsRow(row, columns))
+      )
         this.tallies.footer.add(row)
       else this.storeRow(row, columns)
     }

@@ -1,6 +1,7 @@
 /*
  * A benchmark of six gossip algorithms under label skew, beside the results in the papers of GUT
- * and DPA.
+ * (global update tracking) and DPA (decentralized primal averaging). It has two scales: `full` is
+ * as long as in the DPA paper, and `night` is shortened.
  */
 
 import type { Claim, RowSelector, Sweep } from '../claim.ts'
@@ -40,10 +41,10 @@ const buildSweeps = (epochs: number): Sweep[] => [
 ]
 
 /**
- * Accuracies after 200 epochs in the DPA paper: of the averaged model, and the mean of the workers'
- * own.
+ * Accuracies after 200 epochs in the DPA paper: that of the averaged model, and after "own" the
+ * mean accuracy of the workers' local models.
  */
-const published: [title: string, row: RowSelector, accuracy: string][] = [
+const publishedResults: [title: string, row: RowSelector, accuracy: string][] = [
   ['DSGD', { algorithm: 'd-psgd' }, '70.0 %, own 57.7 %'],
   ['gradient tracking', { algorithm: 'gt-dsgd' }, '71.9 %, own 69.9 %'],
   ['momentum tracking', { algorithm: 'momentum-tracking' }, '81.5 %, own 79.8 %'],
@@ -60,7 +61,7 @@ export const gossipUnderSkew: Claim = {
   sweeps: { night: buildSweeps(10), full: buildSweeps(200) },
   comparisons: [],
   benchmark: {
-    rows: published.map(([title, row, accuracy]) => ({
+    rows: publishedResults.map(([title, row, accuracy]) => ({
       title,
       row,
       accuracy: `${accuracy} (200 epochs)`,

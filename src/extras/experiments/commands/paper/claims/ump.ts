@@ -1,7 +1,8 @@
 /*
  * The claim of the UMP paper: under label skew, gradient tracking makes GT-DSUM more accurate than
- * D-SUM. The scale `night` repeats the full run that the start page offers. A comparison expects
- * the accuracy of the `plus` rows minus that of the `minus` rows to be at least `minPoints`.
+ * D-SUM. It is tested at three scales: `minutes`, `night` and `full`. The scale `night` repeats the
+ * full run that the start page offers. A comparison expects the accuracy of the `plus` rows minus
+ * that of the `minus` rows to be at least `minPoints`.
  */
 
 import {
@@ -28,7 +29,7 @@ const momentumBaselines = ['d-psgd-m', 'qg-dsgdm']
 /** K-GT has no momentum, so it needs about ten times the learning rate of the others. */
 const kGt = { id: 'k-gt', localSteps: 8 }
 
-const minutesSettings = {
+const minutesScaleSettings = {
   ...minutesBase,
   batchSize: 8,
   steps: 400,
@@ -75,7 +76,7 @@ function compareBothModels(title: string, rival: RowSelector): Comparison[] {
   ]
 }
 
-const fullSettings = {
+const fullScaleSettings = {
   ...fullBase,
   model: 'resnet20-gn',
   evaluateEvery: 970,
@@ -108,11 +109,11 @@ export const ump: Claim = {
     // All algorithms use one learning rate. The larger scales search the best one for each.
     minutes: [
       {
-        base: minutesSettings,
+        base: minutesScaleSettings,
         axes: { topology: 'ring', alpha: [100, 0.1], algorithm: [gtDsum, dSum] },
       },
       {
-        base: minutesSettings,
+        base: minutesScaleSettings,
         axes: { topology: 'one-peer-exponential', alpha: 0.1, algorithm: [gtDsum, dSum] },
       },
     ],
@@ -137,12 +138,12 @@ export const ump: Claim = {
     ],
     full: ['ring', 'one-peer-exponential', 'random-matching'].flatMap((topology) => [
       {
-        base: fullSettings,
+        base: fullScaleSettings,
         axes: { topology, alpha: [100, 1, 0.1], algorithm: [gtDsum, dSum, ...momentumBaselines] },
         tune: { learningRate: [0.02, 0.05, 0.1] },
       },
       {
-        base: fullSettings,
+        base: fullScaleSettings,
         axes: { topology, alpha: [100, 1, 0.1], algorithm: [kGt] },
         tune: { learningRate: [0.2, 0.5, 1] },
       },
