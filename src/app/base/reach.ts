@@ -13,7 +13,7 @@ export interface IceCandidateKinds {
   hasPublic: boolean
   /** the address of a TURN relay that forwards data to this device */
   hasRelayed: boolean
-  /** a TURN relay has rejected the password */
+  /** whether a TURN relay has rejected the password */
   isRelayLoginRefused: boolean
 }
 
@@ -25,13 +25,13 @@ export interface DeviceFacts {
   reason: string | null
   /** number of other tabs that are in the room or want to enter */
   otherTabCount: number
-  /** a relay is configured */
+  /** whether a TURN relay is configured */
   hasRelay: boolean
-  /** it is in a network, though perhaps not on the internet */
+  /** whether the device is in a network, though perhaps not on the internet */
   online: boolean
-  /** the browser forbids this page to use the local network, where the server may be */
+  /** whether the browser forbids this page to use the local network, where the server may be */
   localNetworkDenied: boolean
-  /** the page's URL works on this device only */
+  /** whether the page's URL works on this device only */
   isLocalhostUrl: boolean
   /** null until they are known */
   addresses: IceCandidateKinds | null

@@ -14,7 +14,7 @@ const HEIGHT = 400
 const LAYOUT_RADIUS_X = 238
 const LAYOUT_RADIUS_Y = 148
 /** The radius of a worker's circle, which holds four images. */
-const RADIUS = 46
+const WORKER_RADIUS = 46
 const IMAGE_SIZE = 29
 
 interface Props {
@@ -83,7 +83,7 @@ export function RaceSwarm({ shards, bubble, isExchanging }: Props) {
               )}
             </title>
             <circle
-              r={RADIUS}
+              r={WORKER_RADIUS}
               className="front-worker"
               style={{ stroke: getWorkerColor(worker) }}
             />

@@ -42,16 +42,16 @@ function decodeBase64Pieces(pieces: string[]): Uint8Array {
 }
 
 export function createAutomation({ actions, tab }: Session): LabAutomation {
-  const backends = trackBackends()
+  const backendsByTab = trackBackends()
   return {
-    state: () => getAutomationState(backends),
+    state: () => getAutomationState(backendsByTab),
     async start(config, { simulated = shouldScriptSimulate(useLab.getState()) } = {}) {
       const { draft, room } = useLab.getState()
-      const workers = countTabWorkers({ room, simulated })
-      const formResult = checkRunDraft(draft, workers)
+      const workerCount = countTabWorkers({ room, simulated })
+      const formResult = checkRunDraft(draft, workerCount)
       const scriptResult =
         config &&
-        resolveScripted(workers === null ? config : { ...config, workers }, {
+        resolveScripted(workerCount === null ? config : { ...config, workers: workerCount }, {
           isSimulated: simulated,
         })
       const runConfig = scriptResult ? scriptResult.config : formResult.config
@@ -101,6 +101,10 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         const slice = (start: number, end: number) => ({
           arrayBuffer: async () => (await fetch(`${url}?start=${start}&end=${end}`)).arrayBuffer(),
         })
+        /**
+         * With `isMoved`, the state's buffers are transferred to the training thread instead of
+         * copied.
+         */
         tab.coordinator.restoreOwn(await unpackWorker({ size, slice }), { isMoved: true })
       },
     },
@@ -123,7 +127,7 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         run: run.id,
         simulated: run.simulation !== null,
         config: run.config,
-        backends: listWorkerBackends(run, backends),
+        backends: listWorkerBackends(run, backendsByTab),
       }
       const isRunning: boolean = isActive(run)
       return summarizeRun(
@@ -166,10 +170,10 @@ function listWorkerBackends(
   )
 }
 
-function getAutomationState(backends: ReadonlyMap<string, BackendChoice>): AutomationState {
+function getAutomationState(backendsByTab: ReadonlyMap<string, BackendChoice>): AutomationState {
   const { room, run, metrics } = useLab.getState()
   const insight = useInsight.getState()
-  const steps =
+  const stepsByWorker =
     run?.workers.flatMap(({ lost }, rank) =>
       lost ? [] : [metrics.workers.get(rank)?.step ?? 0],
     ) ?? []
@@ -192,9 +196,9 @@ function getAutomationState(backends: ReadonlyMap<string, BackendChoice>): Autom
       simulated: run.simulation !== null,
       phase: run.phase,
       message: run.message,
-      backends: listWorkerBackends(run, backends),
-      workers: steps.length,
-      step: steps.length > 0 ? Math.min(...steps) : 0,
+      backends: listWorkerBackends(run, backendsByTab),
+      workers: stepsByWorker.length,
+      step: stepsByWorker.length > 0 ? Math.min(...stepsByWorker) : 0,
       clients: insight.runId === run.id ? [...insight.clients.values()] : [],
     },
   }
@@ -202,9 +206,9 @@ function getAutomationState(backends: ReadonlyMap<string, BackendChoice>): Autom
 
 /** Collects the backends of all tabs, because a summary also needs those of tabs that have left. */
 function trackBackends(): ReadonlyMap<string, BackendChoice> {
-  const backends = new Map<string, BackendChoice>()
+  const backendsByTab = new Map<string, BackendChoice>()
   useLab.subscribe(({ room }) => {
-    for (const { id, backend } of room.tabs) if (backend) backends.set(id, backend)
+    for (const { id, backend } of room.tabs) if (backend) backendsByTab.set(id, backend)
   })
-  return backends
+  return backendsByTab
 }

@@ -36,7 +36,7 @@ export function formatLanAnnouncement({
     ? `\nDevices that cannot reach each other exchange data through this computer. Where a firewall or router stands
 before it, let through TCP port ${port} and, for more speed, UDP port ${relayPort}.\n`
     : ''
-  const warningFrequency = isNew
+  const repeatedWarningText = isNew
     ? 'It is new, so every device asks once'
     : 'A device that has accepted it does not ask again'
   return `Tabswarm is at ${href} for other devices (Ctrl-C stops it)
@@ -44,7 +44,7 @@ ${otherUrlLines.join('')}  on this computer: ${localUrl}
 
 ${renderQrCode(href, hasColors)}
 
-The lab made its certificate itself, so browsers warn. ${warningFrequency}:
+The lab made its certificate itself, so browsers warn. ${repeatedWarningText}:
   Chrome, Edge   Advanced, then Continue (or Proceed) to ${hostname}
   Firefox        Advanced, then Accept the Risk and Continue
   Safari (Mac)   Show Details, then visit this website

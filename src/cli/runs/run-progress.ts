@@ -105,7 +105,7 @@ export class RunProgress {
     const waitedSeconds = (performance.now() - this.lastStepAtMs) / 1_000
     if (slowestStep === steps && waitedSeconds >= 1) return this.drawLastEvaluation(waitedSeconds)
     const roundProgress = countTrainedClients(slowestStep, this.clientProgressByRank.values())
-    // `learned` counts the clients of this round that have finished training.
+    // `learned` counts the clients that have trained in this round.
     const clientsText = roundProgress
       ? `, ${roundProgress.learned} of ${clientsPerRound} clients`
       : ''

@@ -14,7 +14,9 @@ export interface StoredState {
   state: WorkerState
 }
 
-/** Stores the last states of a computer's workers by run and number. */
+/**
+ * Stores the last states of a computer's workers. A key is the run's id and the worker's number.
+ */
 export interface StateStore {
   get(key: string): Promise<StoredState | undefined>
   put(key: string, entry: StoredState): Promise<unknown>
@@ -22,7 +24,7 @@ export interface StateStore {
   forgetBefore(time: number): Promise<unknown>
 }
 
-/** The memory of a state's vectors, which can move to another thread without a copy. */
+/** Returns the buffers of a state's vectors, which can move to another thread without a copy. */
 export const listTransferables = ({ algorithm }: WorkerState): ArrayBuffer[] => [
   ...new Set(Object.values(algorithm.vectors).map(({ buffer }) => buffer as ArrayBuffer)),
 ]
@@ -56,13 +58,10 @@ export class WorkerStates {
   /** Returns the stored state of this worker; null if there is none. */
   async find(runId: string, worker: number): Promise<WorkerState | null> {
     const store = await this.store
-    return (
-      (
-        await store
-          .get(`${runId}/${worker}`)
-          .catch(logIgnored('storage', 'reading a worker’s state'))
-      )?.state ?? null
-    )
+    const entry = await store
+      .get(`${runId}/${worker}`)
+      .catch(logIgnored('storage', 'reading a worker’s state'))
+    return entry?.state ?? null
   }
 
   /** Called between two rounds. Saves the state if enough time has passed since the last time. */

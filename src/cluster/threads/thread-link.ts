@@ -51,7 +51,7 @@ const restoreError = (thrown: Error | ThreadFailure): Error =>
  */
 export function startBatchHelpers(
   { choice, shareBatches }: Backend,
-  count: number,
+  helperCount: number,
   startThread: StartThread,
 ): { end(): void } {
   // Null after `end`.
@@ -63,7 +63,7 @@ export function startBatchHelpers(
     for (const thread of threads) void thread.end()
   }
   const threads = Array.from(
-    { length: shareBatches ? count : 0 },
+    { length: shareBatches ? helperCount : 0 },
     () => new ThreadLink(startThread, end),
   )
   for (const thread of threads)

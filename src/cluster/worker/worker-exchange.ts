@@ -82,7 +82,7 @@ export class WorkerExchange extends Exchange {
      * workers agree regardless of evaluations and interruptions.
      */
     const getGossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
-    const refusals = new Map(Object.entries(savedGuardState?.refusals ?? {}))
+    const refusalCounts = new Map(Object.entries(savedGuardState?.refusals ?? {}))
     const lastRefusal = { round: Number.POSITIVE_INFINITY }
     super({
       ...connection,
@@ -113,8 +113,9 @@ export class WorkerExchange extends Exchange {
       onRefused(peer: PeerId, reason) {
         lastRefusal.round = getGossipRound()
         const sender = connection.roster.members.indexOf(peer)
-        const count = (refusals.get(`${sender} ${reason}`) ?? 0) + 1
-        refusals.set(`${sender} ${reason}`, count)
+        const count = (refusalCounts.get(`${sender} ${reason}`) ?? 0) + 1
+        refusalCounts.set(`${sender} ${reason}`, count)
+        // Only the 1st, 10th, 100th, … refusal is reported.
         const isPowerOfTen = /^10*$/.test(String(count))
         if (sender >= 0 && isPowerOfTen)
           onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
@@ -122,7 +123,9 @@ export class WorkerExchange extends Exchange {
       createRosterChangedError: (rosterNumber) => new RosterChanged(rosterNumber),
       mixing: (size) => getMixingMatrix(size, getGossipRound()),
     })
-    this.refusals = refusals
+    this.refusals = refusalCounts
+    // `tracksSums` is set for algorithms that rely on a sum over the workers that gossip preserves,
+    // as gradient tracking does.
     const { partners, tracksSums } = findAlgorithm(config.algorithm) ?? {}
     // The damage of a simulated attack is what its experiment measures, so it is not repaired.
     const reliesOnEveryFrame =

@@ -64,7 +64,8 @@ interface Round {
 export class ClientRounds {
   /**
    * The clients' states are stored in the algorithm's memory, so that they are saved with the
-   * worker. `memory` tells whether that has been replaced since.
+   * worker. `memory` is the one in which they were stored, which shows whether it has been replaced
+   * since.
    */
   private clientStates: { memory: unknown; clients: { value: ClientStates } } | null = null
 
@@ -151,14 +152,16 @@ export class ClientRounds {
     const totalWeight = privacy
       ? config.clientsPerRound
       : participants.reduce((sum, participant) => sum + getWeight(participant), 0)
+    // `clipClients` is the clipping norm of a run without differential privacy. 0 means no
+    // clipping.
     const clipNorm = privacy ? privacy.clip : config.clipClients
     return {
       roundIndex,
       context: {
         ...context,
         /**
-         * `includesThisWorker` says whether this worker's vectors count: true for a client, false for the server's
-         * step.
+         * `includesThisWorker` says whether this worker's vectors count: true for a client, false
+         * for the server's step.
          */
         participation: {
           share: (privacy ? config.clientsPerRound : participants.length) / config.clients,
@@ -204,7 +207,7 @@ export class ClientRounds {
       send: async (vectors, algorithmScalars) => {
         clippingFactor = await this.addUpdate(round, participant, vectors, algorithmScalars)
       },
-      onStep: (done) => onProgress(done / steps),
+      onStep: (stepsDone) => onProgress(stepsDone / steps),
     })
     for (const { name, key } of persistentVectors) {
       const trainedValues = await memory.findVector(name)?.read()
@@ -325,7 +328,7 @@ export class ClientRounds {
     x: Vector,
     globalModel: Vector,
     client: number,
-    round: number,
+    roundIndex: number,
   ): Promise<number> {
     const { compressor, valueBits, seed } = this.parts.options.config
     const layout = {
@@ -336,7 +339,7 @@ export class ClientRounds {
     }
     const message = await createCompressor(compressor, layout, valueBits).compress(
       x.add(-1, globalModel),
-      round,
+      roundIndex,
     )
     x.set(globalModel).addMessage(1, message)
     // A quantized message also carries scales: what remains of its bytes without the values' bits.
@@ -352,16 +355,23 @@ export class ClientRounds {
    * long.
    */
   private createProgressReporter(
-    round: number,
+    roundIndex: number,
     totalCount: number,
   ): (trainedCount: number) => void {
     const { worker: rank, onInsight } = this.parts.options
-    let nextMs = performance.now() + LONG_ROUND_MS
+    let nextReportMs = performance.now() + LONG_ROUND_MS
     return (trainedCount) => {
       const nowMs = performance.now()
-      if (nowMs < nextMs) return
-      nextMs = trainedCount === totalCount ? Number.POSITIVE_INFINITY : nowMs + PROGRESS_INTERVAL_MS
-      onInsight?.({ type: 'clients', rank, round, learned: trainedCount, of: totalCount })
+      if (nowMs < nextReportMs) return
+      nextReportMs =
+        trainedCount === totalCount ? Number.POSITIVE_INFINITY : nowMs + PROGRESS_INTERVAL_MS
+      onInsight?.({
+        type: 'clients',
+        rank,
+        round: roundIndex,
+        learned: trainedCount,
+        of: totalCount,
+      })
     }
   }
 
@@ -374,7 +384,7 @@ export class ClientRounds {
   ): Promise<SampledClient[]> {
     const { config, communicator } = this.parts.options
     const { algorithm, runner } = this.parts.device.current
-    const integers = new Float64Array(candidates.length)
+    const fixedPointLosses = new Float64Array(candidates.length)
     for (const participant of assignClientsToWorker(candidates, communicator, {
       keepWorkers: false,
     })) {
@@ -385,11 +395,13 @@ export class ClientRounds {
         runner.evaluationBatch,
       ))
         loss += (await runner.evaluate(algorithm.model, batch)).lossSum
-      integers[candidates.indexOf(participant)] = Math.round(
+      fixedPointLosses[candidates.indexOf(participant)] = Math.round(
         (loss / participant.images) * FIXED_POINT_SCALE,
       )
     }
-    const [losses] = await communicator.sumFixedPoint([{ kind: 'evaluation', integers }])
+    const [losses] = await communicator.sumFixedPoint([
+      { kind: 'evaluation', integers: fixedPointLosses },
+    ])
     return candidates
       .map((participant, i) => ({ participant, loss: losses[i] }))
       .sort((a, b) => b.loss - a.loss || a.participant.client - b.participant.client)
@@ -412,8 +424,8 @@ type TrainerMemory = RecoverableDevice['current']['memory']
  * model that is not finite.
  */
 function computeClippingFactor(maxNorm: number, model: Float32Array, start: Float32Array): number {
-  const length = Math.sqrt(squaredDistance(model, start))
-  return Number.isFinite(length) ? Math.min(1, maxNorm / length) : 0
+  const updateNorm = Math.sqrt(squaredDistance(model, start))
+  return Number.isFinite(updateNorm) ? Math.min(1, maxNorm / updateNorm) : 0
 }
 
 /** Sets values = start + scale (values - start). A missing `start` counts as zeros. */
@@ -424,9 +436,9 @@ function scaleUpdate(
 ): Float32Array {
   if (scale === 1) return values
   for (let k = 0; k < values.length; k++) {
-    const from = start ? start[k] : 0
+    const startValue = start ? start[k] : 0
     // Zero times infinity would be NaN.
-    values[k] = scale === 0 ? from : from + scale * (values[k] - from)
+    values[k] = scale === 0 ? startValue : startValue + scale * (values[k] - startValue)
   }
   return values
 }
@@ -438,8 +450,8 @@ class FixedPointSums {
   private readonly sums: Float64Array[] = []
 
   add(arrays: readonly RoundArray[], share: number): void {
-    for (const [a, { values }] of arrays.entries()) {
-      const sum = this.getSum(a, values.length)
+    for (const [arrayIndex, { values }] of arrays.entries()) {
+      const sum = this.getSum(arrayIndex, values.length)
       const factor = share * FIXED_POINT_SCALE
       // Math.round would take six times as long.
       for (let k = 0; k < sum.length; k++) sum[k] += Math.floor(factor * values[k] + 0.5)

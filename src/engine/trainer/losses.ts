@@ -1,4 +1,7 @@
-/* A GPU reports the loss of a step late, so training goes on meanwhile. */
+/*
+ * Collects the losses of a worker's steps, and detects divergence. A GPU reports the loss of a step
+ * late, so training goes on meanwhile.
+ */
 
 import { logIgnored } from '../base/debug-log.ts'
 
@@ -28,7 +31,7 @@ interface LossSource {
  * The model is checked for NaN and infinity at least this often. A model that is not being sent
  * must be read back just for the check, which takes a GPU about as long as a step.
  */
-const STEPS_BETWEEN_CHECKS = 100
+const STEPS_BETWEEN_MODEL_CHECKS = 100
 
 /**
  * The losses of a worker's steps. Between two rounds, a GPU gets several steps before anybody waits
@@ -50,6 +53,7 @@ export class PendingLosses {
 
   constructor(private readonly source: LossSource) {}
 
+  /** Whether the last gradient's loss needs no further check. */
   get isUpToDate(): boolean {
     return this.isLastLossChecked
   }
@@ -106,7 +110,7 @@ export class PendingLosses {
 
   /** Returns true if the model has not been checked for a while, and then restarts the count. */
   isModelCheckDue(step: number): boolean {
-    if (step - this.lastModelCheckStep < STEPS_BETWEEN_CHECKS) return false
+    if (step - this.lastModelCheckStep < STEPS_BETWEEN_MODEL_CHECKS) return false
     this.lastModelCheckStep = step
     return true
   }

@@ -68,32 +68,35 @@ export async function scoreModel(
 ): Promise<Score> {
   const { positions } = parts.runner.model
   if (positions > 1) return scoreText(parts, parameters, start, end, positions)
-  const { runner, table, classes, views } = parts
-  const confusion = new Uint32Array(classes * classes)
+  const { runner, table, classes: classCount, views } = parts
+  const confusion = new Uint32Array(classCount * classCount)
   const predictedClasses = new Uint8Array(end - start)
   const probabilities = new Float32Array(end - start)
   const valuesPerExample = test.images.length / test.labels.length
   let lossSum = 0
-  for (let first = start; first < end; first += runner.evaluationBatch) {
+  for (let batchStart = start; batchStart < end; batchStart += runner.evaluationBatch) {
     await yieldToMessages()
-    const size = Math.min(runner.evaluationBatch, end - first)
-    const bytes = test.images.subarray(first * valuesPerExample, (first + size) * valuesPerExample)
+    const batchSize = Math.min(runner.evaluationBatch, end - batchStart)
+    const bytes = test.images.subarray(
+      batchStart * valuesPerExample,
+      (batchStart + batchSize) * valuesPerExample,
+    )
     // A crop has three numbers for each image. Zeros leave the image as it is.
-    const images = { bytes, crops: new Int8Array(size * 3), table }
-    const labels = test.labels.subarray(first, first + size)
+    const images = { bytes, crops: new Int8Array(batchSize * 3), table }
+    const labels = test.labels.subarray(batchStart, batchStart + batchSize)
     const result = await (views && views.count > 1
       ? evaluateViews(runner, parameters, { images, labels }, views)
       : runner.evaluate(parameters, {
           images,
           labels,
-          targets: test.targets?.subarray(first, first + size),
+          targets: test.targets?.subarray(batchStart, batchStart + batchSize),
           mode: parts.foldsBatchNorm ? 'folded' : undefined,
         }))
     labels.forEach((label, i) => {
-      confusion[label * classes + result.predictions[i]]++
+      confusion[label * classCount + result.predictions[i]]++
     })
-    predictedClasses.set(result.predictions, first - start)
-    probabilities.set(result.probabilities, first - start)
+    predictedClasses.set(result.predictions, batchStart - start)
+    probabilities.set(result.probabilities, batchStart - start)
     lossSum += result.lossSum
   }
   // For regression, `probabilities` holds the predicted values.
@@ -116,8 +119,8 @@ async function scoreText(
   end: number,
   contextLength: number,
 ): Promise<Score> {
-  const { runner, test, classes } = parts
-  const confusion = new Uint32Array(classes * 2)
+  const { runner, test, classes: authorCount } = parts
+  const confusion = new Uint32Array(authorCount * 2)
   const valuesPerExample = test.images.length / test.labels.length
   const passagesPerBatch = Math.max(
     1,
@@ -125,17 +128,17 @@ async function scoreText(
   )
   let lossSum = 0
   let testedCount = 0
-  for (let first = start; first < end; first += passagesPerBatch) {
+  for (let batchStart = start; batchStart < end; batchStart += passagesPerBatch) {
     await yieldToMessages()
-    const batchEnd = Math.min(first + passagesPerBatch, end)
+    const batchEnd = Math.min(batchStart + passagesPerBatch, end)
     const batch = buildAllWindowsBatch(
-      test.images.subarray(first * valuesPerExample, batchEnd * valuesPerExample),
+      test.images.subarray(batchStart * valuesPerExample, batchEnd * valuesPerExample),
       contextLength,
     )
     const result = await runner.evaluate(parameters, batch)
-    const predictionsPerPassage = batch.labels.length / (batchEnd - first)
+    const predictionsPerPassage = batch.labels.length / (batchEnd - batchStart)
     for (const [i, token] of batch.labels.entries()) {
-      const author = test.labels[first + Math.floor(i / predictionsPerPassage)]
+      const author = test.labels[batchStart + Math.floor(i / predictionsPerPassage)]
       confusion[2 * author + (result.predictions[i] === token ? CORRECT_COLUMN : WRONG_COLUMN)]++
     }
     lossSum += result.lossSum
@@ -164,19 +167,19 @@ export function selectPredictions(
 
 /**
  * Whether a model predicts classes. The others predict tokens, a number (`regression`), or the bin
- * of a number (`number`).
+ * of a number (`steppedTarget`).
  */
 export const isClassifier = ({ positions, extras }: Model): boolean =>
   positions === 1 && !extras.steppedTarget && !extras.regression
 
 /** The number of examples of each class. */
-export const countSupport = (confusion: Uint32Array, classes: number): number[] =>
-  splitRows(confusion, classes).map((row) => sum(row))
+export const countSupport = (confusion: Uint32Array, classCount: number): number[] =>
+  splitRows(confusion, classCount).map((row) => sum(row))
 
-function splitRows(confusion: Uint32Array, classes: number): Uint32Array[] {
-  const columns = confusion.length / classes
-  return Array.from({ length: classes }, (_, label) =>
-    confusion.subarray(label * columns, (label + 1) * columns),
+function splitRows(confusion: Uint32Array, classCount: number): Uint32Array[] {
+  const columnCount = confusion.length / classCount
+  return Array.from({ length: classCount }, (_, label) =>
+    confusion.subarray(label * columnCount, (label + 1) * columnCount),
   )
 }
 
@@ -204,11 +207,11 @@ export function computeMetrics(
   }
   const rows = splitRows(confusion, classes)
   const support = countSupport(confusion, classes)
-  const correct = rows.map((row, label) => row[model.positions > 1 ? CORRECT_COLUMN : label])
-  const classAccuracy = correct.map((count, label) => divideOrZero(count, support[label]))
+  const correctCounts = rows.map((row, label) => row[model.positions > 1 ? CORRECT_COLUMN : label])
+  const classAccuracy = correctCounts.map((count, label) => divideOrZero(count, support[label]))
   const accuracy = model.extras.steppedTarget
     ? computeExplainedVariance(rows)
-    : sum(correct) / sum(confusion)
+    : sum(correctCounts) / sum(confusion)
   const balancedAccuracy = isClassifier(model)
     ? computeBalancedAccuracy(classAccuracy, support)
     : null

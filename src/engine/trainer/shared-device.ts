@@ -17,7 +17,7 @@ interface Post {
 }
 
 /** What has been posted in a round. */
-interface Posts {
+interface RoundPosts {
   byRank: Map<number, Post>
   /** The results of an average. The first worker computes them, and the others copy them. */
   means?: Vector[]
@@ -26,13 +26,13 @@ interface Posts {
 }
 
 export class SharedDevice {
-  private readonly postsByRound = new Map<number, Posts>()
+  private readonly postsByRound = new Map<number, RoundPosts>()
   private freeVectors: Vector[] = []
 
   /** Does `Communicator.mix` with vectors on the GPU. */
-  mix(dryRounds: DryRounds, exchanged: ExchangedVectors): Promise<void> {
-    return this.runRound(dryRounds, exchanged, 1, async (vectors, posts) => {
-      const terms = await dryRounds.dryMix(listShapes(exchanged))
+  mix(dryRounds: DryRounds, exchangedVectors: ExchangedVectors): Promise<void> {
+    return this.runRound(dryRounds, exchangedVectors, 1, async (vectors, posts) => {
+      const terms = await dryRounds.dryMix(listShapes(exchangedVectors))
       writeWeightedSums(
         vectors,
         terms.map(({ rank, weight }) => ({ ...getPost(posts, rank), weight })),
@@ -43,12 +43,12 @@ export class SharedDevice {
   /** Does `averageWeighted` with vectors on the GPU. */
   average(
     dryRounds: DryRounds,
-    exchanged: ExchangedVectors,
+    exchangedVectors: ExchangedVectors,
     weight?: number,
     ranks?: readonly number[],
   ): Promise<void> {
-    return this.runRound(dryRounds, exchanged, weight ?? 1, async (vectors, posts) => {
-      const shapes = listShapes(exchanged)
+    return this.runRound(dryRounds, exchangedVectors, weight ?? 1, async (vectors, posts) => {
+      const shapes = listShapes(exchangedVectors)
       // A real round would also send the weight, so its bytes are counted.
       if (weight !== undefined) shapes.push({ kind: 'state', size: 1 })
       await dryRounds.dryAverage(shapes, ranks)
@@ -81,11 +81,11 @@ export class SharedDevice {
 
   private async runRound(
     { round, rank, size }: DryRounds,
-    exchanged: ExchangedVectors,
+    exchangedVectors: ExchangedVectors,
     weight: number,
-    work: (vectors: Vector[], posts: Posts) => Promise<void>,
+    work: (vectors: Vector[], posts: RoundPosts) => Promise<void>,
   ): Promise<void> {
-    const vectors = Object.values(exchanged)
+    const vectors = Object.values(exchangedVectors)
     const posts = this.postsByRound.get(round) ?? { byRank: new Map(), unfinishedWorkers: size }
     this.postsByRound.set(round, posts)
     posts.byRank.set(rank, { copies: vectors.map((vector) => this.copyVector(vector)), weight })
@@ -103,13 +103,13 @@ export class SharedDevice {
   }
 }
 
-const listShapes = (exchanged: ExchangedVectors): VectorShape[] =>
-  Object.entries(exchanged).map(([kind, { size }]) => ({ kind: kind as VectorKind, size }))
+const listShapes = (exchangedVectors: ExchangedVectors): VectorShape[] =>
+  Object.entries(exchangedVectors).map(([kind, { size }]) => ({ kind: kind as VectorKind, size }))
 
-const listVectors = ({ byRank, means = [] }: Posts) =>
+const listVectors = ({ byRank, means = [] }: RoundPosts) =>
   [...byRank.values()].flatMap(({ copies }) => copies).concat(means)
 
-function getPost({ byRank }: Posts, rank: number): Post {
+function getPost({ byRank }: RoundPosts, rank: number): Post {
   const post = byRank.get(rank)
   if (!post) throw new RangeError(`worker ${rank} has posted no vectors in this round`)
   return post

@@ -89,22 +89,22 @@ export async function joinRoom(
 /** Resolves a link or a room code to the room's connection details, by asking the lab's server. */
 async function findRoom(
   linkOrCode: string | URL,
-  lab: string | URL | null,
+  labUrl: string | URL | null,
   signal?: AbortSignal,
 ): Promise<RoomAddress> {
   const text = String(linkOrCode ?? '').trim()
   const isLink = /^https?:/i.test(text)
   if (text === '' || (isLink && !URL.canParse(text)))
     throw createArgumentError('room', linkOrCode, 'a link from “Copy link”, or the code of a room')
-  if (!isLink && !URL.canParse(String(lab)))
+  if (!isLink && !URL.canParse(String(labUrl)))
     throw createArgumentError(
       'lab',
-      lab ?? undefined,
+      labUrl ?? undefined,
       'the address of the lab in which this code was made. A link needs none',
     )
   const pageUrl = isLink
     ? repairLink(new URL(text))
-    : new URL(`#${new URLSearchParams({ room: text })}`, String(lab))
+    : new URL(`#${new URLSearchParams({ room: text })}`, String(labUrl))
   const timeoutSignal = AbortSignal.timeout(JOIN_TIMEOUT_MS)
   const response = await raceWithAbort(
     fetch(new URL(LAB_SETTINGS_FILE, pageUrl), { signal: timeoutSignal }),
@@ -125,6 +125,7 @@ async function findRoom(
 }
 
 class ProgramInRoom implements tabswarm.Room {
+  /** The thread that trains. */
   private readonly worker: StartedWorker
   private readonly headless: HeadlessWorker
   private readonly tab: Tab
@@ -366,7 +367,10 @@ class ProgramInRoom implements tabswarm.Room {
     return Promise.resolve(this.webRtcClosing).then(() => {})
   }
 
-  /** Ends this tab if it is out of the room, and stores and shares the model of a finished run. */
+  /**
+   * Ends this tab's membership if it is no longer in the room. Stores and shares the model of a
+   * finished run.
+   */
   private handleStateChange(): void {
     const { headless } = this
     const { room, coordinator } = this.tab

@@ -63,8 +63,11 @@ export interface RepeatCommand {
  * @param options `evaluations`: also evaluate at the same steps, so that the curves are the same,
  * and not only the model and the final results
  */
-export function buildRepeatCommand(run: PastRun, { evaluations = false } = {}): RepeatCommand {
-  const draft = listEffectiveSettings(run, evaluations)
+export function buildRepeatCommand(
+  run: PastRun,
+  { evaluations: includesEvaluations = false } = {},
+): RepeatCommand {
+  const draft = listEffectiveSettings(run, includesEvaluations)
   const flagValues =
     findTableFlags(run.config, draft) ??
     replaceGraphWithOnnxFile(findMinimalDraft(parseDraftChoices(draft), { frontEnd: 'flags' }), run)
@@ -74,7 +77,7 @@ export function buildRepeatCommand(run: PastRun, { evaluations = false } = {}): 
     if (isTooLongToInline(path, value)) return []
     if (listLongFileSettings(draft).some((file) => file.path === path)) return [flag, 'FILE']
     if (path === 'dataset') return [flag, formatDatasetFlagValue(String(value))]
-    return PLAIN_WORD.test(String(value))
+    return PLAIN_WORD_PATTERN.test(String(value))
       ? [flag, String(toStandardValue(path, value))]
       : [`${flag}=${value}`]
   })
@@ -121,7 +124,7 @@ export function formatSweepFile(
     const text =
       path === 'dataset' ? formatDatasetFlagValue(String(value)) : toStandardValue(path, value)
     // A text in JSON's quotes means the same in YAML.
-    return PLAIN_WORD.test(String(text)) ? text : JSON.stringify(text)
+    return PLAIN_WORD_PATTERN.test(String(text)) ? text : JSON.stringify(text)
   }
   return [
     `defaults: ${CONFIG_VERSION}`,
@@ -201,7 +204,7 @@ function findBackendToRepeat({
  * Returns the most important reason why the command alone does not give the same model, or null.
  */
 function explainIrreproducibility(
-  { config, seats = [], backends = [], from }: PastRun,
+  { config, seats: workers = [], backends = [], from: startingModelFile }: PastRun,
   draft: Draft,
 ): string | null {
   const [refusal] = resolveDraft(draft).issues
@@ -217,9 +220,9 @@ function explainIrreproducibility(
     return `A command has no room for the ${longFileSetting.contentPath} of this run: put ${longFileSetting.expected} in place of FILE.`
   if (isImported(config))
     return 'This run trained a model from PyTorch: put the path of its file after --model.'
-  if (from)
-    return `This run began with the trained model ${from}: put the path of that file after --from.`
-  if (seats.some(({ lost }) => lost))
+  if (startingModelFile)
+    return `This run began with the trained model ${startingModelFile}: put the path of that file after --from.`
+  if (workers.some(({ lost }) => lost))
     return 'A worker left during this run, so the same settings give another model.'
   if (config.maxStaleRounds > 0)
     return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'
@@ -281,9 +284,9 @@ function findTableFlags(
 }
 
 /** Matches a word that no shell changes, so that it needs no quotes. */
-const PLAIN_WORD = /^[\w.][\w.-]*$/
+const PLAIN_WORD_PATTERN = /^[\w.][\w.-]*$/
 /** The characters that PowerShell takes for a single quote. */
-const SINGLE_QUOTES = /(['‘’‚‛]+)/
+const SINGLE_QUOTES_PATTERN = /(['‘’‚‛]+)/
 
 /**
  * Quotes the value of a `--flag=value` argument. Each part is in the kind of quotes that it does
@@ -293,7 +296,9 @@ const SINGLE_QUOTES = /(['‘’‚‛]+)/
 function quoteForShell(word: string): string {
   const [, flag, text] = /^(--[\w-]+=)(.*)$/s.exec(word) ?? []
   if (text === undefined) return word
-  const parts = text.split(SINGLE_QUOTES).filter((part) => part !== '')
-  const quotedParts = parts.map((part) => (SINGLE_QUOTES.test(part) ? `"${part}"` : `'${part}'`))
+  const parts = text.split(SINGLE_QUOTES_PATTERN).filter((part) => part !== '')
+  const quotedParts = parts.map((part) =>
+    SINGLE_QUOTES_PATTERN.test(part) ? `"${part}"` : `'${part}'`,
+  )
   return `${flag}${quotedParts.join('') || "''"}`
 }

@@ -22,13 +22,14 @@ export async function averageInSlices(
   wordsPerValue = 1,
   averageParts: (parts: readonly FrameArray[]) => Float32Array = averageFloats,
 ): Promise<Float32Array[]> {
-  const { size } = round
-  const getSliceLength = ({ message }: FrameArray) => Math.ceil(message.size / wordsPerValue / size)
-  const slices = Array.from({ length: size }, (_, j) =>
+  const { size: workerCount } = round
+  const getSliceLength = ({ message }: FrameArray) =>
+    Math.ceil(message.size / wordsPerValue / workerCount)
+  const slices = Array.from({ length: workerCount }, (_, sliceIndex) =>
     arrays.map((array) =>
       createDenseArray(
         array.kind,
-        takeSlice(getDenseValues(array), j, wordsPerValue * getSliceLength(array)),
+        takeSlice(getDenseValues(array), sliceIndex, wordsPerValue * getSliceLength(array)),
         array.float16,
       ),
     ),
@@ -42,8 +43,8 @@ export async function averageInSlices(
   const meansByRank = await gather(round, means)
   return arrays.map((array, arrayIndex) => {
     const values = new Float32Array(array.message.size / wordsPerValue)
-    for (const [j, arraysOfRank] of meansByRank) {
-      const offset = Math.min(j * getSliceLength(array), values.length)
+    for (const [sliceIndex, arraysOfRank] of meansByRank) {
+      const offset = Math.min(sliceIndex * getSliceLength(array), values.length)
       values.set(
         getDenseValues(arraysOfRank[arrayIndex]).subarray(0, values.length - offset),
         offset,
@@ -81,12 +82,12 @@ async function scatterSlices(
   round: Round,
   slices: readonly FrameArray[][],
 ): Promise<FrameArray[][]> {
-  const { rank, size } = round
+  const { rank, size: workerCount } = round
   /**
    * The slices that this worker holds now, by the distance from their origin to their destination.
    */
-  const inTransit = slices.map((_, distance) => slices[(rank + distance) % size])
-  for (let digitValue = 1; digitValue < size; digitValue *= RADIX) {
+  const inTransit = slices.map((_, distance) => slices[(rank + distance) % workerCount])
+  for (let digitValue = 1; digitValue < workerCount; digitValue *= RADIX) {
     const hops = Array.from({ length: RADIX - 1 }, (_, i) => ({
       hopLength: (i + 1) * digitValue,
       distances: inTransit.flatMap((_, distance) =>
@@ -99,18 +100,20 @@ async function scatterSlices(
       const hopsOfPhase = hops.filter(({ distances }) => distances.length === slicesPerFrame)
       const framesByTarget = new Map(
         hopsOfPhase.map(({ hopLength, distances }) => [
-          (rank + hopLength) % size,
+          (rank + hopLength) % workerCount,
           distances.flatMap((distance) => inTransit[distance]),
         ]),
       )
-      const sources = hopsOfPhase.map(({ hopLength }) => (rank + size - hopLength) % size)
-      const received = await round.exchange({
+      const sources = hopsOfPhase.map(
+        ({ hopLength }) => (rank + workerCount - hopLength) % workerCount,
+      )
+      const framesBySource = await round.exchange({
         send: framesByTarget,
-        from: [...sources].sort((arrayIndex, b) => arrayIndex - b),
+        from: [...sources].sort((a, b) => a - b),
         expect: expectLike(hopsOfPhase[0].distances.flatMap((distance) => inTransit[distance])),
       })
       hopsOfPhase.forEach(({ distances }, i) => {
-        const frame = received.get(sources[i]) ?? []
+        const frame = framesBySource.get(sources[i]) ?? []
         const arraysPerSlice = frame.length / slicesPerFrame
         distances.forEach((distance, k) => {
           inTransit[distance] = frame.slice(k * arraysPerSlice, (k + 1) * arraysPerSlice)
@@ -118,5 +121,5 @@ async function scatterSlices(
       })
     }
   }
-  return inTransit.map((_, source) => inTransit[(rank + size - source) % size])
+  return inTransit.map((_, source) => inTransit[(rank + workerCount - source) % workerCount])
 }

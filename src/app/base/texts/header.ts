@@ -62,6 +62,7 @@ export const headerTexts = {
     checkpoint: 'receiving the checkpoint',
     weights: 'receiving the weights',
     data: 'loading data',
+    /** embedding the images with the pretrained backbone */
     photos: 'looking at the images',
     model: 'building the model',
     'self-test': 'testing the GPU',

@@ -195,7 +195,7 @@ function UrlProblems() {
   return <AddressProblems problems={formattedProblems} onDismiss={dismissUrlProblems} />
 }
 
-/** Says during a run that the changed settings apply to the next one. */
+/** During a run, tells the user that changed settings apply only to the next run. */
 function NextRunNote() {
   const run = useLab((state) => state.run)
   const draft = useLab((state) => state.draft)

@@ -50,18 +50,18 @@ interface ResultFormat {
   averagedColumn?: EvaluationColumn
 }
 
-function getResultFormat(result: ResultName, task: Task): ResultFormat {
-  const unit = texts.units[result]
+function getResultFormat(resultName: ResultName, task: Task): ResultFormat {
+  const unit = texts.units[resultName]
   const percentFormat = { factor: 100, format: (value: number) => value.toFixed(1) }
-  if (result === 'personalizedAccuracy') return { ...percentFormat, unit }
-  if (result === 'r2') return { ...percentFormat, unit, averagedColumn: 'averagedR2' }
-  if (result === 'accuracy')
+  if (resultName === 'personalizedAccuracy') return { ...percentFormat, unit }
+  if (resultName === 'r2') return { ...percentFormat, unit, averagedColumn: 'averagedR2' }
+  if (resultName === 'accuracy')
     return {
       ...percentFormat,
       unit: task === 'regression' ? texts.units.r2 : unit,
       averagedColumn: 'averagedAccuracy',
     }
-  if (result !== 'loss') return { unit, factor: 1, format: formatNumber }
+  if (resultName !== 'loss') return { unit, factor: 1, format: formatNumber }
   if (scores[task].field === 'loss')
     return {
       unit: chartTexts.languageModel.unit,
@@ -90,9 +90,9 @@ export function Results() {
   const stepOrRound = getProgressUnit(run.config)
   const task = getTask(run.config)
   const availableResults = listAvailableResults(metrics, run)
-  const result = availableResults.includes(chosenResult) ? chosenResult : availableResults[0]
-  const resultFormat = getResultFormat(result, task)
-  const columns = buildColumns(metrics, run, result, resultFormat, ownRank)
+  const resultName = availableResults.includes(chosenResult) ? chosenResult : availableResults[0]
+  const resultFormat = getResultFormat(resultName, task)
+  const columns = buildColumns(metrics, run, resultName, resultFormat, ownRank)
   const evaluationRowCount = Math.max(
     ...metrics.listWorkers().map(({ evaluations }) => evaluations.length),
   )
@@ -100,8 +100,8 @@ export function Results() {
   const steps = listEvaluatedSteps(metrics.listWorkers(), maxRows).reverse()
   const readColumnValues = ({ readValue }: Column) =>
     steps.map((step) => resultFormat.factor * readValue(step))
-  const values = columns.map(readColumnValues)
-  const toShade = createShadeScale(values.flat().filter(Number.isFinite))
+  const valuesByColumn = columns.map(readColumnValues)
+  const toShade = createShadeScale(valuesByColumn.flat().filter(Number.isFinite))
   const formatForClipboard = () =>
     formatTableForPasting(
       [
@@ -127,7 +127,7 @@ export function Results() {
             <Choice
               label={texts.choice}
               options={toChoiceOptions(availableResults, task)}
-              value={result}
+              value={resultName}
               onChange={setChosenResult}
             />
           )}
@@ -151,10 +151,10 @@ export function Results() {
           key,
           header,
           hasGapBefore,
-          fractions: values[column].map(toShade),
-          text: (row) => formatCell(values[column][row], resultFormat),
+          fractions: valuesByColumn[column].map(toShade),
+          text: (row) => formatCell(valuesByColumn[column][row], resultFormat),
           title: (row) =>
-            `${name}, ${formatStep(run.config, steps[row])}: ${formatCell(values[column][row], resultFormat)}`,
+            `${name}, ${formatStep(run.config, steps[row])}: ${formatCell(valuesByColumn[column][row], resultFormat)}`,
         }))}
       />
       {steps.length < evaluationRowCount && (
@@ -188,12 +188,14 @@ const formatCell = (value: number, { format }: ResultFormat) =>
  */
 function listAvailableResults(metrics: MetricsStore, { config, workers }: ShownRun): ResultName[] {
   const measuredResults = (Object.keys(texts.choices) as ResultName[]).filter(
-    (result) =>
-      metrics.listWorkers().some(({ evaluations }) => evaluations.findLastRowWith(result) >= 0) &&
-      (result !== 'distanceToMean' || workers.length > 1),
+    (resultName) =>
+      metrics
+        .listWorkers()
+        .some(({ evaluations }) => evaluations.findLastRowWith(resultName) >= 0) &&
+      (resultName !== 'distanceToMean' || workers.length > 1),
   )
   return scores[getTask(config)].field === 'loss' || measuredResults.includes('r2')
-    ? measuredResults.filter((result) => result !== 'accuracy')
+    ? measuredResults.filter((resultName) => resultName !== 'accuracy')
     : measuredResults
 }
 
@@ -206,14 +208,17 @@ const labelsByTask: Record<Task, Partial<Record<ResultName, string>>> = {
 
 const toChoiceOptions = (availableResults: ResultName[], task: Task) =>
   Object.fromEntries(
-    availableResults.map((result) => [result, labelsByTask[task][result] ?? texts.choices[result]]),
+    availableResults.map((resultName) => [
+      resultName,
+      labelsByTask[task][resultName] ?? texts.choices[resultName],
+    ]),
   ) as Record<ResultName, string>
 
 interface Column {
   key: string | number
   name: string
   header: ReactNode
-  /** the column is set apart from the others */
+  /** whether a gap sets the column apart from those before it */
   hasGapBefore?: boolean
   /** returns the value after a step, or NaN if there is none */
   readValue(step: number): number
@@ -222,7 +227,7 @@ interface Column {
 function buildColumns(
   metrics: MetricsStore,
   { workers }: ShownRun,
-  result: ResultName,
+  resultName: ResultName,
   { averagedColumn }: ResultFormat,
   ownRank: number | null,
 ): Column[] {
@@ -236,7 +241,7 @@ function buildColumns(
           <span className="visually-hidden">{name}</span>
         </>
       ),
-      readValue: createValueReader(metrics, rank, result),
+      readValue: createValueReader(metrics, rank, resultName),
     }),
   )
   if (!averagedColumn || workers.length === 1) return columns

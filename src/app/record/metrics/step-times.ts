@@ -30,12 +30,12 @@ export interface StepTimes {
 /** Returns the mean times of a worker's last `windowSteps` steps, or null before its first step. */
 export function averageStepTimes({ steps }: WorkerMetrics, windowSteps: number): StepTimes | null {
   const firstRow = Math.max(0, steps.length - windowSteps)
-  const count = steps.length - firstRow
-  if (count === 0) return null
+  const stepCount = steps.length - firstRow
+  if (stepCount === 0) return null
   const averageColumn = (column: 'computeMs' | 'exchangeMs' | 'encodeMs' | 'sendMs' | 'waitMs') => {
     let sum = 0
     for (let row = firstRow; row < steps.length; row++) sum += steps.at(row, column)
-    return sum / count
+    return sum / stepCount
   }
   const compute = averageColumn('computeMs')
   const exchange = averageColumn('exchangeMs')
@@ -48,7 +48,7 @@ export function averageStepTimes({ steps }: WorkerMetrics, windowSteps: number):
       ? { compute, encode, send, wait, exchange: 0 }
       : { compute, encode: 0, send: 0, wait: 0, exchange },
     totalMs: compute + exchange,
-    stepCount: count,
+    stepCount,
   }
 }
 
@@ -77,8 +77,8 @@ export function measureStepCost(metrics: MetricsStore, config: RunConfig): StepC
     ? Number.POSITIVE_INFINITY
     : stepsInRound * Math.ceil(MIN_COST_STEPS / stepsInRound)
   // The last steps of a worker that has left are no longer recent.
-  const workers = startedWorkers.filter(({ step }) => metrics.maxStep - step < windowSteps)
-  const times = workers.flatMap((worker) => averageStepTimes(worker, windowSteps) ?? [])
+  const recentWorkers = startedWorkers.filter(({ step }) => metrics.maxStep - step < windowSteps)
+  const times = recentWorkers.flatMap((worker) => averageStepTimes(worker, windowSteps) ?? [])
   const totalMs = computeMean(times.map((workerTimes) => workerTimes.totalMs))
   if (!(totalMs > 0)) return null
   const averagePart = (part: TimePart) => computeMean(times.map(({ parts }) => parts[part]))
@@ -90,7 +90,7 @@ export function measureStepCost(metrics: MetricsStore, config: RunConfig): StepC
           { part: 'wait', ms: averagePart('send') + averagePart('wait') },
         ]
   const bytesPerSecond = computeMean(
-    workers.map((worker) => measureUploadRate(worker, windowSteps)),
+    recentWorkers.map((worker) => measureUploadRate(worker, windowSteps)),
   )
   return {
     parts: [{ part: 'compute', ms: averagePart('compute') }, ...exchangeParts],

@@ -98,8 +98,12 @@ export function PullLegend({ gradientAngle, directionAngle, sketchedDistance }: 
   )
 }
 
+/** The radius of the workers' circle when they are furthest apart. */
 const MAX_RADIUS = 66
-/** Markers stay this far from the center, less the length of an arrow, to keep arrows in view. */
+/**
+ * A marker and its arrow together stay within this distance from the center, so that the arrow
+ * stays in view.
+ */
 const MAX_REACH = 130
 
 /** @param maxDistance the consensus distance at which the workers are drawn furthest apart */

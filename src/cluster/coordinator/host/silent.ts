@@ -30,6 +30,7 @@ export function findSilentMembers(
     (id) => involvedIds.has(id) && !findStall(id) && !getReport(id)?.finished,
   )
   if (silentIds.length > 0) return silentIds
+  // `again` means that the previous wait was overdue too, and that no round has ended since.
   const hasRetryFailed = [...involvedIds].some(
     (id) => findStall(id)?.overdue && findStall(id)?.again,
   )

@@ -8,46 +8,47 @@ import { evaluationSchema, scoresSchema } from '../../../cluster/index.ts'
 import { quoteValue } from '../../../engine/index.ts'
 
 /** Settings of a row or a run, with the names that they have in the sweep's file. */
-const settings = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
-const count = z.int().min(0)
-const nonNegativeNumber = z.number().min(0)
-const fraction = z.number().min(0).max(1)
+const settingsSchema = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
+const countSchema = z.int().min(0)
+const nonNegativeSchema = z.number().min(0)
+const fractionSchema = z.number().min(0).max(1)
 
 /**
  * `interval` is the 95 % confidence interval of the mean over the seeds; null for fewer than two
  * seeds.
  */
-const estimate = z.object({
-  mean: fraction,
+const estimateSchema = z.object({
+  mean: fractionSchema,
   interval: z.tuple([z.number(), z.number()]).nullable(),
 })
 
-const signedEstimate = estimate.extend({ mean: z.number() })
+const signedEstimateSchema = estimateSchema.extend({ mean: z.number() })
 
-const row = z.object({
-  settings,
+const rowSchema = z.object({
+  settings: settingsSchema,
   /** Values chosen on held-out images; null before that, and if nothing is tuned. */
-  tuned: settings.nullable(),
-  planned: count,
-  finished: count,
-  failed: count,
+  tuned: settingsSchema.nullable(),
+  /** The numbers of the row's runs that are planned, have finished and have failed. */
+  planned: countSchema,
+  finished: countSchema,
+  failed: countSchema,
   /** Accuracy of the averaged model on test images; null before the first run has finished. */
-  accuracy: estimate.nullable(),
+  accuracy: estimateSchema.nullable(),
   /** Mean accuracy of the workers' local models. */
-  localAccuracy: estimate.nullable(),
+  localAccuracy: estimateSchema.nullable(),
   /**
    * For a regression: the R² of the averaged model and of the local models. The fields for accuracy
    * then hold the same values, clamped to at least 0.
    */
-  r2: signedEstimate.nullable().optional(),
-  localR2: signedEstimate.nullable().optional(),
+  r2: signedEstimateSchema.nullable().optional(),
+  localR2: signedEstimateSchema.nullable().optional(),
   /**
    * The local models' mean accuracy on their workers' own distributions, if a row of the sweep has
    * personalization.
    */
-  personalizedAccuracy: estimate.nullable().optional(),
+  personalizedAccuracy: estimateSchema.nullable().optional(),
   /** Payload and framing sent by all workers, as a mean over the runs. */
-  sentBytes: nonNegativeNumber.nullable(),
+  sentBytes: nonNegativeSchema.nullable(),
   /**
    * All settings of its first run, as in that run's config.json. Null until tuned values are
    * chosen; missing in sweeps of earlier releases.
@@ -57,7 +58,7 @@ const row = z.object({
 
 const curvePointSchema = evaluationSchema.extend({
   /** The mean accuracy of the workers' local models; missing in sweeps of earlier releases. */
-  localAccuracy: fraction.optional(),
+  localAccuracy: fractionSchema.optional(),
 })
 export type CurvePoint = z.output<typeof curvePointSchema>
 
@@ -66,43 +67,45 @@ export const runRecordSchema = z.object({
   key: z.string(),
   /** A `trial` only serves to choose tuned values, and is evaluated on held-out images. */
   purpose: z.enum(['trial', 'result']),
-  settings,
+  settings: settingsSchema,
   status: z.enum(['finished', 'failed']),
   /** Why the run failed. */
   message: z.string().nullable(),
-  /** The failure is a result: the run would diverge again. */
+  /**
+   * Whether the run failed by diverging. That counts as a result, because it would diverge again.
+   */
   diverged: z.boolean(),
   /**
    * Accuracy of the averaged model at the last evaluation before the run diverged; null or absent
    * if there was none.
    */
-  reached: fraction.nullable().optional(),
+  reached: fractionSchema.nullable().optional(),
   machine: z.string().nullable(),
-  steps: count,
-  seconds: nonNegativeNumber,
+  steps: countSchema,
+  seconds: nonNegativeSchema,
   /** As in the summary of a run. */
   accuracy: scoresSchema.nullable(),
   /** The mean over the workers. */
-  personalizedAccuracy: fraction.optional(),
+  personalizedAccuracy: fractionSchema.optional(),
   /** Only for a regression. */
   r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
   /** The effective number of classes in each worker's shard, by rank. */
-  effectiveClasses: z.array(nonNegativeNumber).optional(),
-  consensusDistance: nonNegativeNumber.nullable(),
+  effectiveClasses: z.array(nonNegativeSchema).optional(),
+  consensusDistance: nonNegativeSchema.nullable(),
   sentBytes: z
-    .object({ payload: nonNegativeNumber, framing: nonNegativeNumber, control: nonNegativeNumber })
+    .object({ payload: nonNegativeSchema, framing: nonNegativeSchema, control: nonNegativeSchema })
     .nullable(),
   /** Only for algorithms with global averages. */
-  relativeCommunicationCost: nonNegativeNumber.optional(),
-  relativeUnicastCost: nonNegativeNumber.optional(),
+  relativeCommunicationCost: nonNegativeSchema.optional(),
+  relativeUnicastCost: nonNegativeSchema.optional(),
   parametersSha256: z.string().nullable(),
   curve: z.array(curvePointSchema),
 })
 
-const SCHEMA = 'tabswarm/sweep/1'
+const SCHEMA_ID = 'tabswarm/sweep/1'
 
-const summary = z.object({
-  schema: z.literal(SCHEMA),
+const summarySchema = z.object({
+  schema: z.literal(SCHEMA_ID),
   name: z.string(),
   /**
    * The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this
@@ -114,12 +117,12 @@ const summary = z.object({
   /** An `unfinished` sweep is under way or was interrupted. */
   status: z.enum(['finished', 'stopped', 'unfinished']),
   /** Number of runs as far as it is known, including trials. */
-  runCount: count,
+  runCount: countSchema,
   /** An ISO date; null while there is no estimate. */
   expectedEnd: z.iso.datetime().nullable(),
   /** Machines that are working on the sweep; `runs` is their number of current runs. */
-  machines: z.array(z.object({ name: z.string(), threads: count, runs: count })),
-  table: z.array(row),
+  machines: z.array(z.object({ name: z.string(), threads: countSchema, runs: countSchema })),
+  table: z.array(rowSchema),
   /** Runs that are over. */
   runs: z.array(runRecordSchema),
 })
@@ -128,7 +131,7 @@ const summary = z.object({
  * Content of a sweep's summary.json, which `lab sweep` writes and a page shows; documented in
  * docs/guides/sweeps.md.
  */
-export type SweepSummary = z.output<typeof summary>
+export type SweepSummary = z.output<typeof summarySchema>
 
 /** Path of the file that `lab sweep show` serves, relative to the page. */
 export const FOLLOWED_SWEEP = 'followed-sweep.json'
@@ -148,16 +151,16 @@ export function readSweepSummary(text: string): SweepSummary {
     value = JSON.parse(text)
   } catch {
     throw new SweepSummaryError(
-      `got ${text.trim() === '' ? 'an empty file' : quoteValue(text.slice(0, 60))}; ${EXPECTED}`,
+      `got ${text.trim() === '' ? 'an empty file' : quoteValue(text.slice(0, 60))}; ${EXPECTED_FILE_HINT}`,
     )
   }
   const schema = (value as { schema?: unknown } | null)?.schema
-  if (schema !== SCHEMA)
-    throw new SweepSummaryError(`schema: got ${quoteValue(schema)}; ${EXPECTED}`)
-  const result = summary.safeParse(value, { reportInput: true })
+  if (schema !== SCHEMA_ID)
+    throw new SweepSummaryError(`schema: got ${quoteValue(schema)}; ${EXPECTED_FILE_HINT}`)
+  const result = summarySchema.safeParse(value, { reportInput: true })
   if (result.success) return result.data
   const { path, input, message } = result.error.issues[0]
   throw new SweepSummaryError(`${path.join('.')}: got ${quoteValue(input)}; ${message}`)
 }
 
-const EXPECTED = `expected summary.json from the folder of a sweep, with the schema "${SCHEMA}"`
+const EXPECTED_FILE_HINT = `expected summary.json from the folder of a sweep, with the schema "${SCHEMA_ID}"`

@@ -90,13 +90,13 @@ export function summarizeRegisters(
   dispatches: Pick<DispatchWork, 'kernel' | 'shader' | 'flops'>[],
 ) {
   const { gpu, read } = vendors[vendor]
-  const shaders = parseShaderStatistics(compilerOutput).map(read)
-  const spillingDispatches = dispatches.filter(({ shader }) => shaders[shader].spills > 0)
+  const usageByShader = parseShaderStatistics(compilerOutput).map(read)
+  const spillingDispatches = dispatches.filter(({ shader }) => usageByShader[shader].spills > 0)
   const sumFlops = (subset: typeof dispatches) => sum(subset.map(({ flops }) => flops))
   return {
     gpu,
-    registers: Math.max(...shaders.map(({ registers }) => registers)),
-    spills: Math.max(...shaders.map(({ spills }) => spills)),
+    registers: Math.max(...usageByShader.map(({ registers }) => registers)),
+    spills: Math.max(...usageByShader.map(({ spills }) => spills)),
     spillingShare: sumFlops(spillingDispatches) / sumFlops(dispatches),
     spillingKernels: [...new Set(spillingDispatches.map(({ kernel }) => kernel))],
   }

@@ -85,8 +85,8 @@ interface CaseRunner {
   close(): Promise<void>
 }
 
-async function openNodeRunner(name: RunConfig['backend']): Promise<CaseRunner> {
-  const backend = await openBackend(await chooseBackend(name))
+async function openNodeRunner(backendName: RunConfig['backend']): Promise<CaseRunner> {
+  const backend = await openBackend(await chooseBackend(backendName))
   return {
     description: backend.choice.reason,
     run: async (caseFile) =>
@@ -99,7 +99,7 @@ async function openNodeRunner(name: RunConfig['backend']): Promise<CaseRunner> {
 
 /** Runs cases in headless Chromium, for the backends that need WebGPU or WebGL. */
 async function openChromiumRunner(
-  name: RunConfig['backend'],
+  backendName: RunConfig['backend'],
   softwareGpu?: boolean,
 ): Promise<CaseRunner> {
   // The server is slow to load, and the backends of Node do without it.
@@ -117,19 +117,19 @@ async function openChromiumRunner(
     await page.waitForFunction(() => 'verify' in globalThis)
     const reason = await page.evaluate(
       (backend) => (globalThis as unknown as { verify: VerifyPort }).verify.open(backend),
-      name,
+      backendName,
     )
     let routeCount = 0
     // The page fetches the files of a model case, so they are served under a route of their own.
     const toPageCase = async (caseFile: CaseFile): Promise<PageCase> => {
       if (caseFile.kind === 'trajectory') return { kind: 'trajectory', json: caseFile.json }
-      const folder = `${server.url}case-${routeCount++}`
-      await page.route(`${folder}/*`, (route) =>
+      const folderUrl = `${server.url}case-${routeCount++}`
+      await page.route(`${folderUrl}/*`, (route) =>
         route.fulfill({
           path: path.join(caseFile.folder, path.basename(new URL(route.request().url()).pathname)),
         }),
       )
-      return { kind: 'model', folder }
+      return { kind: 'model', folder: folderUrl }
     }
     return {
       description: `${reason}, in headless Chromium`,

@@ -62,8 +62,10 @@ const trajectorySchema = z.object({
   checkpoints: z.array(
     z.object({
       step: z.int(),
+      /** The expected model of each worker. */
       x: matrixSchema,
       sentScalars: z.number().optional(),
+      /** The expected mean of the points at which the algorithm wants to be tested. */
       evaluationX: z.array(z.number()).optional(),
     }),
   ),

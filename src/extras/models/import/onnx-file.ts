@@ -53,14 +53,14 @@ const MAX_NODES = 50_000
  */
 const MAX_ENTRIES = 2_000_000
 const SIGNATURE_KEY = 'pkg.torch.export.ExportedProgram.graph_signature'
-const LENGTH_DELIMITED = 2
+const LENGTH_DELIMITED_WIRE_TYPE = 2
 
 /** The reader for each field number of a message. Other fields are skipped. */
 type FieldReaders = Record<number, (reader: PbfReader) => unknown>
 
 /**
  * Decodes the protobuf messages of an ONNX file.
- * @throws LabError `model` whose message lacks its subject, the file's name
+ * @throws LabError `model`. The caller must put the file's name in front of its message
  */
 export function readOnnxFile(bytes: Uint8Array): OnnxFile {
   const file: OnnxFile = {
@@ -87,7 +87,7 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
    */
   const readBytes = (reader: PbfReader) => {
     const fieldBytes = reader.readBytes()
-    if (reader.type !== LENGTH_DELIMITED || reader.pos > reader.length)
+    if (reader.type !== LENGTH_DELIMITED_WIRE_TYPE || reader.pos > reader.length)
       throw new RangeError('a field is cut off')
     return fieldBytes
   }
@@ -104,7 +104,7 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
    */
   const createListReader =
     (target: number[], readElement: (reader: PbfReader) => number) => (reader: PbfReader) => {
-      if (reader.type !== LENGTH_DELIMITED) return target.push(readElement(reader))
+      if (reader.type !== LENGTH_DELIMITED_WIRE_TYPE) return target.push(readElement(reader))
       const packedReader = new PbfReader(readBytes(reader))
       while (packedReader.pos < packedReader.length) {
         target.push(readElement(packedReader))
@@ -120,10 +120,10 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     <Target, Key extends keyof Target>(
       target: Target,
       key: Key,
-      value: (reader: PbfReader) => Target[Key],
+      readValue: (reader: PbfReader) => Target[Key],
     ) =>
     (reader: PbfReader) => {
-      target[key] = value(reader)
+      target[key] = readValue(reader)
     }
   const readKeyValue = (reader: PbfReader) => {
     const entry = { key: '', value: '' }
@@ -201,19 +201,19 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
   }
 
   function readValueInfo(reader: PbfReader) {
-    const value = { name: '', shape: [] as number[] }
+    const valueInfo = { name: '', shape: [] as number[] }
     const readDimension = (reader: PbfReader) => {
       // The size stays 0 if the dimension has only a name.
-      const axis = value.shape.push(0) - 1
+      const axis = valueInfo.shape.push(0) - 1
       createMessageReader({
-        1: createAssigner(value.shape, axis, (reader) => reader.readVarint(true)),
+        1: createAssigner(valueInfo.shape, axis, (reader) => reader.readVarint(true)),
       })(reader)
     }
     const readShape = createMessageReader({ 1: readDimension })
     const readTensorType = createMessageReader({ 2: readShape })
     const readType = createMessageReader({ 1: readTensorType })
-    createMessageReader({ 1: createAssigner(value, 'name', readText), 2: readType })(reader)
-    return value
+    createMessageReader({ 1: createAssigner(valueInfo, 'name', readText), 2: readType })(reader)
+    return valueInfo
   }
 
   function readMetadata(reader: PbfReader) {

@@ -7,20 +7,20 @@
 
 import {
   compareNames,
-  foldName,
   formatNameList,
   LabError,
+  toComparableName,
   truncateText,
 } from '../../../engine/index.ts'
 
 /** Files and folders that operating systems, network drives and archives put beside images. */
-const SYSTEM_FILE_NAME =
+const SYSTEM_FILE_PATTERN =
   /^(?:\..*|__MACOSX|@eaDir|\$RECYCLE\.BIN|System Volume Information|lost\+found|Icon\r|(?:eh)?thumbs.*\.db|desktop\.ini)$/i
 /** The names of splits, such as train, val, seg_test or validation-set. */
-const SPLIT_NAME =
+const SPLIT_NAME_PATTERN =
   /(?:^|[^a-z])(?:train|training|val|valid|validation|dev|eval|test|testing|pred)(?:[^a-z]|$)/i
 /** Folders that say nothing about what is in them, as in `n01443537/images`. */
-const GENERIC_FOLDER_NAME = /^(?:images?|imgs?|pictures?|photos?|jpe?gs?|pngs?)$/i
+const GENERIC_FOLDER_PATTERN = /^(?:images?|imgs?|pictures?|photos?|jpe?gs?|pngs?)$/i
 /** The number of bytes at the start of a file that `isHeic` needs. */
 export const HEIC_HEADER_BYTES = 40
 
@@ -64,11 +64,11 @@ interface Folder {
   folders: Map<string, Folder>
 }
 
-export const isSplitName = (name: string): boolean => SPLIT_NAME.test(name)
+export const isSplitName = (name: string): boolean => SPLIT_NAME_PATTERN.test(name)
 
 /** Whether a file belongs to an operating system: `cat/desktop.ini`, `__MACOSX/cat/._1.png`. */
 export const isSystemFile = (file: string): boolean =>
-  file.split('/').some((part) => SYSTEM_FILE_NAME.test(part))
+  file.split('/').some((part) => SYSTEM_FILE_PATTERN.test(part))
 
 /**
  * Finds the classes: the outermost folders that contain images.
@@ -77,29 +77,29 @@ export const isSystemFile = (file: string): boolean =>
 export function findClassesInFolders(imagePaths: readonly string[]): FolderOfClasses {
   const root = buildFolderTree(imagePaths)
   const folders = findClassFolders([...root.folders.values()])
-  const classes = new Map<string, Folder[]>()
+  const foldersByClassName = new Map<string, Folder[]>()
   for (const folder of folders) {
-    const sameNameFolders = classes.get(folder.name) ?? []
+    const sameNameFolders = foldersByClassName.get(folder.name) ?? []
     const duplicate = sameNameFolders.find(({ split }) => split === folder.split)
     if (duplicate)
       throw new LabError(
         'dataset',
         `${duplicate.path} and ${folder.path} have the same name. Put the images of each class into one folder with a name of its own`,
       )
-    classes.set(folder.name, [...sameNameFolders, folder])
+    foldersByClassName.set(folder.name, [...sameNameFolders, folder])
   }
   const splits = [...new Set(folders.map(({ split }) => split))].filter((split) => split !== null)
   if (
     splits.length === 0 &&
     folders.length > 1 &&
-    folders.every(({ name }) => SPLIT_NAME.test(name))
+    folders.every(({ name }) => SPLIT_NAME_PATTERN.test(name))
   )
     throw new LabError(
       'dataset',
       `${formatNameList(folders.map(({ path }) => path))} have no subfolders; expected one for each class in them`,
     )
   const classifiedPositions = new Set<number>()
-  const imageClasses = [...classes].map(([name, folders]) => {
+  const imageClasses = [...foldersByClassName].map(([name, folders]) => {
     const classPositions = folders
       .flatMap(collectPositions)
       .sort((a, b) => (imagePaths[a] < imagePaths[b] ? -1 : 1))
@@ -127,12 +127,15 @@ export function findClassesInOwnerFolders(imagePaths: readonly string[]): Folder
   while (parent.folders.size === 1) [parent] = parent.folders.values()
   const owners = [...parent.folders.values()]
   if (owners.length === 0 || owners.some(({ folders }) => folders.size === 0)) return null
-  const classes = new Map<string, number[]>()
+  const positionsByClassName = new Map<string, number[]>()
   for (const { folders } of owners)
     for (const [name, folder] of folders)
-      classes.set(name, [...(classes.get(name) ?? []), ...collectPositions(folder)])
+      positionsByClassName.set(name, [
+        ...(positionsByClassName.get(name) ?? []),
+        ...collectPositions(folder),
+      ])
   return {
-    classes: [...classes]
+    classes: [...positionsByClassName]
       .map(([name, classPositions]) => ({ name, folder: name, positions: classPositions }))
       .sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: true,
@@ -178,7 +181,7 @@ function flattenGenericFolders(folder: Folder): void {
     secondChild ||
     folder.positions.length > 0 ||
     onlyChild.folders.size > 0 ||
-    !GENERIC_FOLDER_NAME.test(onlyChild.name)
+    !GENERIC_FOLDER_PATTERN.test(onlyChild.name)
   )
     return
   folder.positions = onlyChild.positions
@@ -189,22 +192,23 @@ function flattenGenericFolders(folder: Folder): void {
  * Returns the folders that are classes. It descends through folders that only contain other
  * folders: a wrapper around everything, splits, and groups of classes.
  */
-function findClassFolders(level: Folder[]): Folder[] {
-  const subfolder = level.flatMap(({ folders }) => [...folders.values()])
-  if (subfolder.length === 0) return level
-  const areSplits = level.length > 1 && level.every(({ name }) => SPLIT_NAME.test(name))
-  for (const { path, split, folders } of level)
+function findClassFolders(foldersOfLevel: Folder[]): Folder[] {
+  const subfolders = foldersOfLevel.flatMap(({ folders }) => [...folders.values()])
+  if (subfolders.length === 0) return foldersOfLevel
+  const areSplits =
+    foldersOfLevel.length > 1 && foldersOfLevel.every(({ name }) => SPLIT_NAME_PATTERN.test(name))
+  for (const { path, split, folders } of foldersOfLevel)
     for (const folder of folders.values()) folder.split = areSplits ? path : split
-  const deeperClasses = findClassFolders(subfolder)
+  const deeperClasses = findClassFolders(subfolders)
   // A few stray images beside the class folders do not make their parent a class.
   // They count as a few if they are less than a third of all its images.
   const isWrapper =
-    level.length === 1 &&
+    foldersOfLevel.length === 1 &&
     deeperClasses.length > 1 &&
-    3 * level[0].positions.length < collectPositions(level[0]).length
-  return areSplits || isWrapper || level.every(({ positions }) => positions.length === 0)
+    3 * foldersOfLevel[0].positions.length < collectPositions(foldersOfLevel[0]).length
+  return areSplits || isWrapper || foldersOfLevel.every(({ positions }) => positions.length === 0)
     ? deeperClasses
-    : level
+    : foldersOfLevel
 }
 
 const collectPositions = ({ positions, folders }: Folder): number[] => [
@@ -226,12 +230,12 @@ function findCommonFolder(paths: readonly string[]): string {
 export function describeNameClash(names: readonly string[], kind = 'classes'): string | null {
   const nameByKey = new Map<string, string>()
   for (const name of names) {
-    const earlierName = nameByKey.get(foldName(name))
+    const earlierName = nameByKey.get(toComparableName(name))
     if (earlierName !== undefined) {
       const differInCase = earlierName.normalize('NFC') !== name.normalize('NFC')
       return `The ${kind} ${earlierName} and ${name} differ only in ${differInCase ? 'letter case' : 'how their accents are stored'}`
     }
-    nameByKey.set(foldName(name), name)
+    nameByKey.set(toComparableName(name), name)
   }
   return null
 }
@@ -294,7 +298,7 @@ const formatFileCount = ({ length }: readonly string[]) =>
  */
 function formatPath(file: string): string {
   const parts = file.split('/')
-  const end = parts.findIndex((part) => SYSTEM_FILE_NAME.test(part))
+  const end = parts.findIndex((part) => SYSTEM_FILE_PATTERN.test(part))
   return truncateText((end < 0 ? file : parts.slice(0, end + 1).join('/')).replace(/\p{Cc}/gu, ''))
 }
 
@@ -302,7 +306,7 @@ function formatPath(file: string): string {
  * Returns whether a file that begins with these bytes is HEIC, the format of iPhone photos: an ISO
  * media file whose brands include HEVC.
  */
-export function isHeic(start: Uint8Array): boolean {
-  const brands = String.fromCharCode(...start.subarray(4, HEIC_HEADER_BYTES))
+export function isHeic(header: Uint8Array): boolean {
+  const brands = String.fromCharCode(...header.subarray(4, HEIC_HEADER_BYTES))
   return brands.startsWith('ftyp') && /he[iv][cxms]/.test(brands) && !brands.includes('avif')
 }

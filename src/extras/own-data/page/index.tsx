@@ -57,13 +57,13 @@ declare module '../../../app/lab/extras.ts' {
  * Loads and starts the background work (connect.ts). It is set by `start`, and only its first call
  * does anything.
  */
-let connect: () => Promise<void>
+let connectOnce: () => Promise<void>
 
-/** Wraps the import of a module, so that it also waits for `connect`. */
+/** Wraps the import of a module, so that it also waits for `connectOnce`. */
 const withConnection =
   <Module,>(load: () => Promise<Module>) =>
   async () =>
-    (await Promise.all([load(), connect()]))[0]
+    (await Promise.all([load(), connectOnce()]))[0]
 
 const loadTextsCard = withConnection(() => import('./text/OwnTextsCard.tsx'))
 const openTables = async (files: File[]) =>
@@ -73,9 +73,9 @@ const openTables = async (files: File[]) =>
  * too, but its first entry is `short.npy` or a folder. In a ZIP file, that name begins at byte 30.
  */
 async function hasPackedImages(files: File[]) {
-  const npz = files.find(({ name }) => /\.npz$/i.test(name))
-  return npz
-    ? /^(?!short\.)\w+\.npy/.test(await npz.slice(30, 130).text())
+  const npzFile = files.find(({ name }) => /\.npz$/i.test(name))
+  return npzFile
+    ? /^(?!short\.)\w+\.npy/.test(await npzFile.slice(30, 130).text())
     : files.some(({ name }) => /\.parquet$/i.test(name))
 }
 async function openPackedImages(files: File[]) {
@@ -84,6 +84,7 @@ async function openPackedImages(files: File[]) {
   showScreen('teach')
 }
 const isCollectingTexts = ({ draft }: PageState) => draft.dataset === 'own-texts'
+/** Whether a data set is the user's own or a text, which this extra handles. */
 const isHandledDataset = (dataset: unknown) =>
   findUserData({ dataset }) !== undefined || isText(dataset)
 
@@ -162,6 +163,7 @@ export const ownDataPage: PageExtra = {
       ),
     },
   },
+  /** A dropped file goes to the handler with the highest `priority` that accepts it. */
   fileTypes: [
     // “Teach it together” accepts images only on the card of a class. Dropped elsewhere, they are
     // ignored.
@@ -187,13 +189,13 @@ export const ownDataPage: PageExtra = {
     ),
   start(session) {
     let connecting: Promise<void> | undefined
-    connect = () =>
+    connectOnce = () =>
       (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
-    void waitForState(isOwnDataInUse).then(connect)
+    void waitForState(isOwnDataInUse).then(connectOnce)
     if (isEmbedded) return
     // A tab that joins late may be sent the model of a run that it has not seen.
-    getModelRelay(session.tab).listen(() => void connect())
-    void hasStoredData().then((isStored) => (isStored ? connect() : undefined))
+    getModelRelay(session.tab).listen(() => void connectOnce())
+    void hasStoredData().then((isStored) => (isStored ? connectOnce() : undefined))
     // The card for adding texts is among the views, so they must be visible.
     useLab.subscribe(
       (state, previous) =>

@@ -21,11 +21,11 @@ export class SweepProgress {
   update({ runs, runCount, machines, expectedEnd }: SweepSummary, fraction: number): void {
     const runningCount = machines.reduce((sum, machine) => sum + machine.runs, 0)
     const machineCount = new Set(machines.map(({ name }) => name)).size
-    const end = expectedEnd ? `, until about ${formatEndTime(new Date(expectedEnd))}` : ''
+    const endTimeText = expectedEnd ? `, until about ${formatEndTime(new Date(expectedEnd))}` : ''
     this.line.update(
       'training',
       fraction,
-      `${runs.length} of ${runCount} runs done, ${runningCount} running on ${machineCount} machine${machineCount === 1 ? '' : 's'}${end}`,
+      `${runs.length} of ${runCount} runs done, ${runningCount} running on ${machineCount} machine${machineCount === 1 ? '' : 's'}${endTimeText}`,
     )
   }
 

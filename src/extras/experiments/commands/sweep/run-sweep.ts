@@ -86,26 +86,27 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     queue: serverUrl,
     threads,
     parallel = threads,
-    lease,
+    lease: leaseSeconds,
     known: knownRuns = [],
     resumeCommand,
     signal: interruptSignal,
   } = options
   await makeResultsFolder(getRunsFolder(folder))
-  const failure = new AbortController()
-  const signal = AbortSignal.any([interruptSignal, failure.signal])
+  const failureController = new AbortController()
+  const signal = AbortSignal.any([interruptSignal, failureController.signal])
   const progress = new SweepProgress()
   progress.prepare()
   const database = await (serverUrl
     ? openServer(serverUrl)
     : openEmbedded(path.join(folder, 'queue')))
-  const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: !serverUrl })
+  const queue = await SweepQueue.open(database, { threads, leaseSeconds, alone: !serverUrl })
+  // With a server, the files of runs travel between machines through its database.
   const artifacts = serverUrl ? new ArtifactTransfer(database, queue.machineId) : null
   let isCollectingOver = false
   /** Stops both working and collecting if one of them fails. */
   const abortOnFailure = <Result>(task: Promise<Result>) =>
     task.catch((error) => {
-      failure.abort(error)
+      failureController.abort(error)
       throw error
     })
   try {

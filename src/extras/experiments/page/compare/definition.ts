@@ -34,8 +34,11 @@ import { comparisonTexts } from './texts.ts'
 /** The limit on a comparison's runs, because the browser stores the results of all of them. */
 export const MAX_COMPARED_RUNS = 200
 /** With more test images, evaluating the averaged model every time would slow the runs down. */
-const FEW_TEST_IMAGES = 2_000
+const MAX_TEST_IMAGES_FOR_FULL_CURVES = 2_000
 
+/**
+ * What a comparison varies: one setting with its values, the number of seeds, and the control runs.
+ */
 export interface Variation {
   path: string
   values: readonly string[]
@@ -50,16 +53,16 @@ export interface Variation {
  */
 export function writeComparisonSweep(
   config: RunConfig,
-  { path, values, seeds, controls }: Variation,
+  { path, values, seeds: seedCount, controls }: Variation,
 ): string {
-  const withFullCurves =
-    config.testImages <= FEW_TEST_IMAGES && config.evaluateEvery > 0
+  const configWithFullCurves =
+    config.testImages <= MAX_TEST_IMAGES_FOR_FULL_CURVES && config.evaluateEvery > 0
       ? { ...config, evaluateAveraged: 'always' }
       : config
   // Steps and epochs exclude each other, so varying one removes the other.
   const conflictingPaths = { steps: ['epochs'], epochs: ['steps'] }[path] ?? []
   const chosenDraft = removeDraftFields(
-    findMinimalDraft(withFullCurves, { frontEnd: 'sweep' }),
+    findMinimalDraft(configWithFullCurves, { frontEnd: 'sweep' }),
     'seed',
     ...conflictingPaths,
   )
@@ -69,18 +72,22 @@ export function writeComparisonSweep(
     ...chosenDraft,
     ...(controls.length > 0 && path !== 'epochs' && { [path]: toDraft(config)[path] }),
   }
-  const resolved = values.map((value) => resolveDraft({ ...base, [path]: value }))
+  const resolutions = values.map((value) => resolveDraft({ ...base, [path]: value }))
   // Hyperparameters that apply to none of the values would be refused.
+  // A hyperparameter has a dotted path that does not end in `.id`.
   const isHyperparameter = (settingPath: string) => /\.(?!id$)/.test(settingPath)
   const unusedPaths = Object.keys(base).filter(
     (basePath) =>
       isHyperparameter(basePath) &&
       !controls.includes('iid') &&
-      !resolved.some((resolution) => isSettingKept(resolution, basePath)),
+      !resolutions.some((resolution) => isSettingKept(resolution, basePath)),
   )
   return formatSweepFile(
     replaceGraphWithOnnxFile(removeDraftFields(base, ...unusedPaths), { config }),
-    { [path]: values, seed: Array.from({ length: seeds }, (_, i) => (config.seed + i) % 2 ** 32) },
+    {
+      [path]: values,
+      seed: Array.from({ length: seedCount }, (_, i) => (config.seed + i) % 2 ** 32),
+    },
     controls,
   )
 }
@@ -123,7 +130,7 @@ export const countPlanTabs = ({ rows }: SweepPlan): number =>
 
 /** The settings that can be varied, the usual ones first. */
 export function listVariableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
-  const order = ({ path }: FieldSpec) => {
+  const getSortOrder = ({ path }: FieldSpec) => {
     if (path === 'algorithm.id') return 0
     return isBasicField(path) ? 1 : 2
   }
@@ -133,7 +140,7 @@ export function listVariableFields(config: RunConfig, simulated: boolean): Field
         !['seed', 'links', isImported(config) && 'model'].includes(path) &&
         !['lines', 'names', 'text'].includes(kind),
     )
-    .sort((a, b) => order(a) - order(b))
+    .sort((a, b) => getSortOrder(a) - getSortOrder(b))
 }
 
 /** Lists the values that the form offers for a setting, including the run's own. */

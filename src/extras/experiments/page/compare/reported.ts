@@ -18,8 +18,9 @@ export const MAX_CHAT_LINK_LENGTH = 2_000
 export const MAX_LINK_LENGTH = 8_000
 /** How many points of each curve a link may carry. The largest number that fits is used. */
 const POINT_COUNTS = [40, 20, 10]
+/** The limits for the code, the text in a link that holds the encoded results. */
 const CODE_LIMITS = { characters: 250_000, bytes: 2_000_000 }
-/** No run has so many bytes, epochs or seconds. */
+/** No real run has so many bytes, epochs or seconds, so a link with a larger number is refused. */
 const MAX_NUMBER = 1e15
 
 const runSchema = runRecordSchema
@@ -71,8 +72,8 @@ export function buildResultsLink(
   return links.find(({ length }) => length <= MAX_CHAT_LINK_LENGTH) ?? links[links.length - 1]
 }
 
-const createLinkError = (got: string) =>
-  new Error(`results of the link: got ${got}; allowed: what “Share” writes, whole`)
+const createLinkError = (receivedText: string) =>
+  new Error(`results of the link: got ${receivedText}; allowed: what “Share” writes, whole`)
 
 /** @throws Error if the code is cut, too large, or has runs that the plan does not */
 export function parseReportedResults(code: string, plan: SweepPlan): Records {
@@ -135,6 +136,6 @@ export const compareWithReported = (
   repeatedRuns: readonly RunRecord[],
 ): boolean[] =>
   repeatedRuns.flatMap((run) => {
-    const claimed = reported.get(run.key)
-    return claimed ? getResultSignature(claimed) === getResultSignature(run) : []
+    const reportedRun = reported.get(run.key)
+    return reportedRun ? getResultSignature(reportedRun) === getResultSignature(run) : []
   })

@@ -22,13 +22,13 @@ const video = findElement<HTMLVideoElement>('video')
 const canvas = findElement<HTMLCanvasElement>('canvas')
 const cameraButton = findElement<HTMLButtonElement>('#pictures button')
 const fileInput = findElement<HTMLInputElement>('#pictures input')
-const message = findElement('#pictures [role=status]')
+const statusLine = findElement('#pictures [role=status]')
 
 const drawingPad = findElement<SVGSVGElement>('.paper')
 const drawButton = findElement<HTMLButtonElement>('#draw')
 
 /** With more classes, only the likeliest are shown, in the order of their probabilities. */
-const MAX_ROWS = 12
+const MAX_SHOWN_CLASSES = 12
 /** The second likeliest class is named too if it has at least this probability. */
 const MIN_RUNNER_UP_PROBABILITY = 0.25
 
@@ -40,7 +40,7 @@ export function addProbabilityBars(
   classNames: readonly string[],
   container: HTMLElement,
 ): (probabilities: ArrayLike<number>, ranking: readonly number[]) => void {
-  const rows = classNames.slice(0, MAX_ROWS).map((name) => {
+  const rows = classNames.slice(0, MAX_SHOWN_CLASSES).map((name) => {
     const [label, bar, percent] = [
       document.createElement('span'),
       document.createElement('progress'),
@@ -104,8 +104,8 @@ export function setUpImagePage(trainedModel: PageModel): void {
     )
     const ranking = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
     showProbabilities(probabilities, ranking)
-    const [first, second] = ranking
-    return `This looks like ${classNames[first]}${probabilities[second] < MIN_RUNNER_UP_PROBABILITY ? '' : `, or maybe ${classNames[second]}`}.`
+    const [likeliestClass, runnerUpClass] = ranking
+    return `This looks like ${classNames[likeliestClass]}${probabilities[runnerUpClass] < MIN_RUNNER_UP_PROBABILITY ? '' : `, or maybe ${classNames[runnerUpClass]}`}.`
   }
 
   const stopCamera = () => {
@@ -125,9 +125,9 @@ export function setUpImagePage(trainedModel: PageModel): void {
     canvas.hidden = true
     drawingPad.removeAttribute('hidden')
     drawButton.textContent = 'New drawing'
-    message.textContent = 'Draw on the paper.'
+    statusLine.textContent = 'Draw on the paper.'
     startDrawing(async (strokes) => {
-      message.textContent = await classifyAndShow(
+      statusLine.textContent = await classifyAndShow(
         rasterizeStrokes(strokes, embedder ? ownImageSizes[1] : imageShape[0]),
       )
     })
@@ -141,11 +141,11 @@ export function setUpImagePage(trainedModel: PageModel): void {
       canvas.hidden = false
       Object.assign(canvas, { width, height })
       canvas.getContext('2d')?.drawImage(bitmap, 0, 0)
-      message.textContent = await classifyAndShow(
+      statusLine.textContent = await classifyAndShow(
         captureModelImage(bitmap, width, height, imageShape),
       )
     } catch {
-      message.textContent =
+      statusLine.textContent =
         'This browser cannot read that file as a picture. Choose a JPEG or PNG file.'
     }
   }
@@ -161,13 +161,13 @@ export function setUpImagePage(trainedModel: PageModel): void {
       video.srcObject = stream
       await video.play()
     } catch {
-      message.textContent =
+      statusLine.textContent =
         'There is no camera here, or this page may not use it. Choose a picture instead, or drop one on this page.'
       return
     }
     video.hidden = false
     canvas.hidden = true
-    message.textContent = ''
+    statusLine.textContent = ''
     const startedSession = cameraSession
     while (startedSession === cameraSession) {
       const interval = sleep(CAMERA_INTERVAL_MS)

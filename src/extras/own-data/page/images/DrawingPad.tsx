@@ -57,10 +57,10 @@ export function DrawingPad({
     event.currentTarget.parentElement?.focus({ preventScroll: true })
     begin(readPointerPath(event.currentTarget, event.nativeEvent))
   }
-  const handlePointerEnd = (event: PointerEvent, end: () => void) => {
+  const handlePointerEnd = (event: PointerEvent, endStroke: () => void) => {
     if (event.pointerId !== activePointerId.current) return
     activePointerId.current = null
-    end()
+    endStroke()
   }
   const undoByKey = (event: KeyboardEvent) => {
     if (
@@ -77,7 +77,8 @@ export function DrawingPad({
   const hasExampleButton = drawableClasses.length > 0
   const hasDoneButton = onDone !== undefined
   // Three buttons share one row, and two or four are laid out in pairs.
-  const columnCount = hasExampleButton === hasDoneButton ? 2 : 3
+  const buttonCount = 2 + Number(hasExampleButton) + Number(hasDoneButton)
+  const columnCount = buttonCount === 3 ? 3 : 2
   const drawExample = () => {
     const className = drawableClasses[Math.floor(drawableClasses.length * Math.random())]
     replace(sketchGenerators[className](Math.random))

@@ -53,6 +53,10 @@ export function buildCardContent(
       .map(({ name }) => name),
     otherWorkerCount: run?.workers.filter(({ id }) => id !== ownWorkerId).length ?? 0,
     picture,
+    /**
+     * A model with `rowsFrom` takes the backbone's embeddings, so its `imageShape` is not that of
+     * the image.
+     */
     shape: rowsFrom ? getStoredImageShape(picture) : imageShape,
     predictedClass: classNames[probabilities.indexOf(Math.max(...probabilities))],
   }
@@ -81,29 +85,29 @@ export async function saveCard({
   context.imageSmoothingEnabled = false
   context.drawImage(imageElement, MARGIN, MARGIN, IMAGE_SIDE, IMAGE_SIDE)
 
-  const left = 2 * MARGIN + IMAGE_SIDE
-  const textWidth = WIDTH - MARGIN - left
+  const textLeft = 2 * MARGIN + IMAGE_SIDE
+  const textWidth = WIDTH - MARGIN - textLeft
   // Writes a text with word wrapping, and returns the position of the next line.
   const writeParagraph = (
     text: string,
     top: number,
-    size: number,
+    fontSize: number,
     color: string,
-    weight = 400,
+    fontWeight = 400,
   ): number => {
-    context.font = `${weight} ${size}px ${FONT}`
+    context.font = `${fontWeight} ${fontSize}px ${FONT}`
     context.fillStyle = color
     let line = ''
     for (const word of text.split(' ')) {
       const extendedLine = line ? `${line} ${word}` : word
       if (line && context.measureText(extendedLine).width > textWidth) {
-        context.fillText(line, left, top, textWidth)
-        top += 1.3 * size
+        context.fillText(line, textLeft, top, textWidth)
+        top += 1.3 * fontSize
         line = word
       } else line = extendedLine
     }
-    context.fillText(line, left, top, textWidth)
-    return top + 1.3 * size
+    context.fillText(line, textLeft, top, textWidth)
+    return top + 1.3 * fontSize
   }
   const belowAnswer = writeParagraph(`${predictedClass}!`, MARGIN + 56, 64, '#4263eb', 700)
   const belowCredit = writeParagraph(

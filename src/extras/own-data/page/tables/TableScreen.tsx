@@ -22,16 +22,16 @@ import './table.css'
 export default function TableScreen() {
   const hasTables = useNextTables(({ tabs }) => tabs.length > 0)
   const trainedModel = useTableResults((state) => state.trained)
-  const isBegun = hasTables || trainedModel !== null
+  const hasBegun = hasTables || trainedModel !== null
   usePastedCells()
   return (
-    <main className="tables" data-begun={isBegun}>
+    <main className="tables" data-begun={hasBegun}>
       <ScreenHeading words={words} />
       <Stack gap={12}>
         <TableFile />
         {hasTables && <Columns />}
       </Stack>
-      {isBegun && (
+      {hasBegun && (
         <>
           <Stack gap={12}>
             <TrainTables />

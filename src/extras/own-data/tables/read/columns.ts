@@ -33,7 +33,7 @@ const MAX_DISTINCT_REMARKS = 3
 /** A column needs this many filled cells to count as free text because its words do not repeat. */
 const MIN_CELLS_FOR_TEXT = 8
 /** Stands for a word beyond the first MAX_WORDS. */
-const UNLISTED = -1
+const UNLISTED_WORD_INDEX = -1
 
 /**
  * The conventions that resolve ambiguous numbers and dates. Each is null if the cells do not show
@@ -131,16 +131,16 @@ export class ColumnBuilder {
   /** Infers the kind of the column and returns it. Call it once, after the last row. */
   finish(rows: number, context: FileContext): Column {
     this.resize(rows)
-    const units = this.convertQuantities()
+    const unitGroups = this.convertQuantities()
     const guessNote = this.resolveAmbiguousCells(context)
     const tickColumn = this.buildTickColumn(context.notes)
     this.clearMissingCells(context)
-    for (const { rows, factor } of units) for (const row of rows) this.values[row] *= factor
+    for (const { rows, factor } of unitGroups) for (const row of rows) this.values[row] *= factor
     const column = tickColumn ?? this.buildColumn(context.notes)
     if (this.rules.type) column.isTyped = true
-    if (column.kind === 'number' && units.length > 0) {
-      column.unit = units[0].name
-      const convertedUnits = units.filter(({ factor }) => factor !== 1).map(({ name }) => name)
+    if (column.kind === 'number' && unitGroups.length > 0) {
+      column.unit = unitGroups[0].name
+      const convertedUnits = unitGroups.filter(({ factor }) => factor !== 1).map(({ name }) => name)
       context.notes.push(
         `Read ${truncateText(this.name)} as numbers in ${column.unit}${convertedUnits.length > 0 ? `, converting ${formatNameList(convertedUnits)}` : ''}.`,
       )
@@ -162,11 +162,11 @@ export class ColumnBuilder {
       (total, format, row) => total + Number(format === CellFormat.word && !isMissing[values[row]]),
       0,
     )
-    const units = quantities.takeUnitGroups(
+    const unitGroups = quantities.takeUnitGroups(
       this.rules.type === 'number' ? 0 : wordCount,
       this.countCells(isNumberFormat),
     )
-    for (const unit of units)
+    for (const unit of unitGroups)
       for (const [i, row] of unit.rows.entries()) {
         const [format, value] = [unit.formats[i], unit.values[i]]
         this.clearCell(row)
@@ -175,10 +175,13 @@ export class ColumnBuilder {
         if (format === CellFormat.ambiguousComma)
           this.firstAmbiguousCell ||= value.toFixed(3).replace('.', ',')
       }
-    return units
+    return unitGroups
   }
 
-  /** Returns the column if it has nothing but one kind of tick mark and empty cells. */
+  /**
+   * Returns a column of two categories if it has nothing but one kind of tick mark and empty cells,
+   * and otherwise null.
+   */
   private buildTickColumn(notes: string[]): Column | null {
     const { name, formats, rules } = this
     if (rules.isLegacy || rules.type) return null
@@ -222,7 +225,7 @@ export class ColumnBuilder {
 
   private addWord(word: string): number {
     if (this.words.size >= MAX_WORDS && !this.staysCategorical && !isMissingMarker(word))
-      return UNLISTED
+      return UNLISTED_WORD_INDEX
     // The word is copied, because a substring would keep the whole chunk of the file in memory.
     this.words.set(structuredClone(word), this.words.size)
     return this.words.size - 1
@@ -287,12 +290,13 @@ export class ColumnBuilder {
           !(word === '-' && this.hasWord('+'))),
     )
     for (const word of words.filter((_, i) => isMissing[i])) takenAsMissing.add(word)
-    const missingValues = missing
+    // The formats above `word` are those of numbers and dates.
+    const missingNumbersAndDates = missing
       .map((word) => ({ word, ...parseCell(word.trim()) }))
       .filter(({ format }) => format > CellFormat.word)
     for (let row = 0; row < formats.length; row++)
       if (formats[row] === CellFormat.word && isMissing[values[row]]) this.clearCell(row)
-    for (const { word, format, value } of missingValues)
+    for (const { word, format, value } of missingNumbersAndDates)
       for (let row = 0; row < formats.length; row++) {
         if (
           values[row] !== value ||
