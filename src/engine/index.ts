@@ -437,11 +437,11 @@ export {
 
 export {
   compareNames,
-  foldName,
   joinNames,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   splitNames,
+  toComparableName,
 } from './text/class-names.ts'
 export { describeAllowedNames, didYouMean } from './text/near-names.ts'
 export {

@@ -170,9 +170,9 @@ export class DatasetManager {
         await prepareMissing(name, { root: this.root, signal, onProgress })
       this.pendingStatuses.delete(name)
     } catch (error) {
-      const errorNamesDataset =
+      const isDatasetNamedInError =
         error instanceof DownloadError || name === BACKBONE_NAME || name === speeches.name
-      const message = errorNamesDataset
+      const message = isDatasetNamedInError
         ? getErrorMessage(error)
         : `${title} could not be prepared: ${getErrorMessage(error)}`
       this.pendingStatuses.set(name, { state: 'unavailable', fraction: 0, message })
@@ -201,16 +201,22 @@ async function prepareMissing(
   })
 }
 
+/** The fraction of the overall progress that a download takes, if there is one. */
 const DOWNLOAD_SHARE = 0.9
 /** Where each stage after the download begins and ends, by the time that they typically take. */
-const localStages = { check: [0, 0.1], unpack: [0.1, 0.3], convert: [0.3, 0.8], store: [0.8, 1] }
+const progressRangeByStage = {
+  check: [0, 0.1],
+  unpack: [0.1, 0.3],
+  convert: [0.3, 0.8],
+  store: [0.8, 1],
+}
 
 function computeOverallFraction(
   { stage, fraction }: DatasetProgress,
   hasDownloaded: boolean,
 ): number {
   if (stage === 'download' || stage === 'wait') return DOWNLOAD_SHARE * fraction
-  const [start, end] = localStages[stage]
+  const [start, end] = progressRangeByStage[stage]
   const localFraction = start + (end - start) * fraction
   return hasDownloaded ? DOWNLOAD_SHARE + (1 - DOWNLOAD_SHARE) * localFraction : localFraction
 }

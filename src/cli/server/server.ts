@@ -83,7 +83,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     certificate,
   } = options
   const {
-    ice,
+    ice: iceServers,
     publicHost,
     relay,
     allow,
@@ -98,16 +98,16 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     `${certificate ? 'https' : 'http'}://${formatUrlHost(name)}:${(listener.address() as AddressInfo).port}/`
   const listIceServersWithRelay = (pageUrl: URL) =>
     relay && [
-      ...(ice ?? []),
+      ...(iceServers ?? []),
       ...relay.listServers(pageUrl, (listener.address() as AddressInfo).port),
     ]
   const getSettings = ({ headers }: IncomingMessage): LabSettings => ({
-    ice: listIceServersWithRelay(new URL(`http://${headers.host}`)) ?? ice,
+    ice: listIceServersWithRelay(new URL(`http://${headers.host}`)) ?? iceServers,
     address: publicHost && getUrlForHost(publicHost),
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
-  const lab = createLabApp(server, {
+  const labApp = createLabApp(server, {
     datasets: datasetsPath,
     built: builtPagesPath,
     formerAssets: options.formerAssets,
@@ -116,7 +116,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     offersBackbone,
     routes,
   })
-  server.on('request', lab.app)
+  server.on('request', labApp.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()
   })
@@ -125,12 +125,12 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     url: getUrlForHost(host),
     getUrlForHost,
     port: (listener.address() as AddressInfo).port,
-    datasetManager: lab.datasetManager,
+    datasetManager: labApp.datasetManager,
     async close() {
       const closed = new Promise((resolve) => listener.close(resolve))
       server.closeAllConnections()
       multiplexer?.closeAllConnections()
-      await Promise.all([closed, lab.close()])
+      await Promise.all([closed, labApp.close()])
     },
   }
 }
@@ -153,11 +153,14 @@ async function listenOnFirstFreePort(
         continue
       }
       if (code === 'EADDRINUSE' && candidatePort < lastPort + reservedCount) continue
-      const range = extraPorts > 0 ? `ports ${port} to ${candidatePort} are` : `port ${port} is`
+      const portsPhrase =
+        extraPorts > 0 ? `ports ${port} to ${candidatePort} are` : `port ${port} is`
       if (code === 'EADDRINUSE')
-        throw new ServerError(`${range} taken; choose another with --port.`, { cause: error })
+        throw new ServerError(`${portsPhrase} taken; choose another with --port.`, { cause: error })
       if (code === 'EACCES')
-        throw new ServerError(`${range} ${explainRefusedPort(candidatePort)}`, { cause: error })
+        throw new ServerError(`${portsPhrase} ${explainRefusedPort(candidatePort)}`, {
+          cause: error,
+        })
       throw new ServerError(`cannot listen on ${host}:${candidatePort}: ${message}`, {
         cause: error,
       })

@@ -39,8 +39,8 @@ async function acquireTuningLock(): Promise<() => void> {
         )
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-      const lockStats = await stat(lockFile).catch(() => null)
-      if (lockStats && Math.abs(Date.now() - lockStats.mtimeMs) > TUNING_LOCK_TIMEOUT_MS)
+      const lockFileStats = await stat(lockFile).catch(() => null)
+      if (lockFileStats && Math.abs(Date.now() - lockFileStats.mtimeMs) > TUNING_LOCK_TIMEOUT_MS)
         await rm(lockFile, { force: true })
     }
 }

@@ -14,7 +14,7 @@ import type { RunFollower } from './run-follower.ts'
 
 const MAX_RECOVERIES = 2
 /** Without a checkpoint, a run restarts only if that repeats no more than this much training. */
-const MAX_REPEATED_MS = 5 * 60_000
+const MAX_REPEATED_TRAINING_MS = 5 * 60_000
 const OUT_OF_MEMORY_ADVICE = 'Memory may have run out: take fewer workers or a smaller model.'
 
 interface ReopenableTabs {
@@ -68,7 +68,7 @@ export class CrashRecovery {
       return { type: 'continued', step: continuation.step }
     }
     const workersOnDisk = await loadCheckpoint?.()
-    if (!workersOnDisk && elapsedMs > MAX_REPEATED_MS)
+    if (!workersOnDisk && elapsedMs > MAX_REPEATED_TRAINING_MS)
       throw new TabsError(`a tab crashed, and the run has no checkpoint. ${OUT_OF_MEMORY_ADVICE}`)
     const savedWorkers = workersOnDisk ?? this.initialWorkers
     const firstWorker = await readSavedWorker(savedWorkers, 0)

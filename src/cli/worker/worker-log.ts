@@ -6,11 +6,11 @@ import { countTrainedClients, getProgressUnit } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 
 /** How often the progress of a run is logged without a terminal. */
-const LINE_EVERY_MS = 60_000
+const PROGRESS_LINE_INTERVAL_MS = 60_000
 
 /**
  * Shows what the workers of this process are doing. On a terminal, this is one line that is
- * redrawn. Elsewhere, a new line appears when they begin something else, and every `LINE_EVERY_MS`
+ * redrawn. Elsewhere, a new line appears when they begin something else, and every `PROGRESS_LINE_INTERVAL_MS`
  * during a run.
  */
 export class WorkerLog {
@@ -32,12 +32,13 @@ export class WorkerLog {
         tab.coordinator.getState().run?.message ?? '',
       ]),
     )
-    for (const sentence of messages)
-      if (sentence !== '' && !this.writtenMessages.has(sentence)) this.print(sentence)
+    for (const message of messages)
+      if (message !== '' && !this.writtenMessages.has(message)) this.print(message)
     this.writtenMessages = messages
     const { activity, details } = this.describeState()
     const text = [activity, ...details].join(', ')
-    const isLineDue = details.length > 0 && performance.now() - this.wroteAtMs >= LINE_EVERY_MS
+    const isLineDue =
+      details.length > 0 && performance.now() - this.wroteAtMs >= PROGRESS_LINE_INTERVAL_MS
     if (this.stream.isTTY) {
       this.stream.cursorTo(0)
       this.stream.write(text.slice(0, this.stream.columns - 1))
@@ -50,12 +51,12 @@ export class WorkerLog {
   }
 
   /** Writes a sentence that is not overwritten. */
-  print(sentence: string): void {
+  print(message: string): void {
     if (this.stream.isTTY) {
       this.stream.cursorTo(0)
       this.stream.clearLine(1)
     }
-    this.stream.write(`${sentence}\n`)
+    this.stream.write(`${message}\n`)
   }
 
   /**

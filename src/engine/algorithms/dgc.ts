@@ -12,7 +12,7 @@ const hyperparameters = z.object({
 })
 
 /**
- * Deep gradient compression: each worker adds up its momentum until it is sent.
+ * Deep gradient compression: each worker adds up its momentum u in v, until it is sent.
  *
  * Lin et al.: Deep gradient compression (ICLR 2018), without warm-up and clipping.
  */
@@ -54,11 +54,11 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         u.scale(beta).add(1, await context.gradient(x))
         v.add(1, u)
-        const sent = await compressor.compress(v, context.step)
-        const mean = await context.averageMessage(sent)
-        v.addMessage(-1, sent)
-        if (masking) u.zeroAt(sent)
-        x.addMessage(-context.learningRate, mean)
+        const sentMessage = await compressor.compress(v, context.step)
+        const meanMessage = await context.averageMessage(sentMessage)
+        v.addMessage(-1, sentMessage)
+        if (masking) u.zeroAt(sentMessage)
+        x.addMessage(-context.learningRate, meanMessage)
       },
       // Some workers may have taken the step in which others were interrupted, so the models can
       // differ.

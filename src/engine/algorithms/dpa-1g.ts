@@ -1,5 +1,5 @@
 import { exchange, line } from '../rules/notation.ts'
-import { createDpa, dpa, fastIterateLines, gradientPoint } from './dpa.ts'
+import { createDpa, dpa, fastIterateLines, gradientPointTex } from './dpa.ts'
 
 const PERIOD = 5
 
@@ -20,7 +20,7 @@ export const dpa1g: typeof dpa = {
       x = (1 - a) x + a y
       x = mix(x)                     only in every fifth step`,
   equations: () => ({
-    point: gradientPoint,
+    point: gradientPointTex,
     step: [
       ...fastIterateLines,
       line`x_i \leftarrow (1 - a)\, x_i + a\, y_i`,

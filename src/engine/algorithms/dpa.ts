@@ -21,7 +21,10 @@ import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
  * hyperparameters reproduce their weight a of the moving average, which falls from 0.005 to 0.0001.
  */
 const PUBLISHED_STEPS = 19_600
-/** b, the weight of y in the point of the gradient, falls over this share of a run. */
+/**
+ * b is the weight of y in the point at which the gradient is taken. It falls from `from` to `to`
+ * over the first `share` of a run.
+ */
 const B_SCHEDULE = { from: 0.3, to: 0.1, share: 0.15 }
 
 /**
@@ -58,7 +61,7 @@ export const fastIterateLines: Equation[] = [
   exchange`y_i' \leftarrow \textstyle\sum_j W_{ij}\, (y_j - \learningRate\, (\beta\, u_j + g_j))`,
   line`u_i \leftarrow (1 - \momentumRate)\, u_i + \momentumRate\, (y_i - y_i') / \learningRate, \quad y_i \leftarrow y_i'`,
 ]
-export const gradientPoint = String.raw`b\, y_i + (1 - b)\, x_i`
+export const gradientPointTex = String.raw`b\, y_i + (1 - b)\, x_i`
 
 export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'dpa',
@@ -75,7 +78,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
       u = (1 - momentumRate) u + momentumRate (y - y') / eta, y = y'
       x = mix((1 - a) x + a y)       a falls from averagingStart to averagingEnd / steps`,
   equations: () => ({
-    point: gradientPoint,
+    point: gradientPointTex,
     step: [
       ...fastIterateLines,
       exchange`x_i \leftarrow \textstyle\sum_j W_{ij}\, ((1 - a)\, x_j + a\, y_j)`,
@@ -109,12 +112,12 @@ export function createDpa(
     averagingEnd,
     warmupShare,
   }: z.infer<typeof hyperparameters>,
-  { model: x, memory, pull = 1, steps = PUBLISHED_STEPS }: AlgorithmParts,
+  { model: x, memory, pull: gossipFractionInMomentum = 1, steps = PUBLISHED_STEPS }: AlgorithmParts,
   chooseRounds: (step: number) => { updatesFastIterate: boolean; mixesModel: boolean },
 ): Algorithm {
   const lastWeight = averagingEnd / steps
   // y - x is kept instead of y, so that y follows when a worker is given another model.
-  const lead = memory.vector('lead')
+  const fastIterateLead = memory.vector('lead')
   const u = memory.vector('u')
   const y = memory.scratch()
   const scratch = memory.scratch()
@@ -141,24 +144,24 @@ export function createDpa(
           (2 * a) / (a + damping),
         ),
       )
-      y.set(x).add(1, lead)
+      y.set(x).add(1, fastIterateLead)
       // The gradient is computed even in a step that does not use it, because every step reports
       // the loss of a batch.
-      const g = await context.gradient(scratch.set(x).add(b, lead))
+      const g = await context.gradient(scratch.set(x).add(b, fastIterateLead))
       if (updatesFastIterate) {
         const eta = context.learningRate * Math.min(1, progress / warmupShare)
-        const v = g.add(beta, u)
+        const stepDirection = g.add(beta, u)
         // y is sent under the kind `tracker`, because `model` is reserved for x.
-        const unmixed = scratch.set(y.add(-eta, v))
+        const yBeforeGossip = scratch.set(y.add(-eta, stepDirection))
         await context.mix({ tracker: y })
         u.scale(1 - momentumRate)
-          .add(momentumRate, v)
-          .add((momentumRate * pull) / eta, unmixed.add(-1, y))
+          .add(momentumRate, stepDirection)
+          .add((momentumRate * gossipFractionInMomentum) / eta, yBeforeGossip.add(-1, y))
       }
       x.add(a, scratch.set(y).add(-1, x))
       if (mixesModel) await context.mix({ model: x })
-      lead.set(y).add(-1, x)
+      fastIterateLead.set(y).add(-1, x)
     },
-    onRosterChange: (context) => context.makeCommon({ tracker: lead }),
+    onRosterChange: (context) => context.makeCommon({ tracker: fastIterateLead }),
   }
 }

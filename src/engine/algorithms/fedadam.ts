@@ -28,12 +28,12 @@ const hyperparameters = z.object({
 })
 
 /** Returns the new mean square of a parameter from the old one and the square of its step. */
-type MeanSquare = (v: number, square: number, squareBeta: number) => number
+type MeanSquareUpdate = (v: number, square: number, squareBeta: number) => number
 
 /**
  * FedAdam: each parameter's mean step is divided by the root mean square of its steps so far.
  *
- * v starts at tau^2, the least that the paper allows.
+ * The mean square v starts at tau^2, the least that the paper allows.
  *
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */
@@ -52,7 +52,7 @@ export const fedadam: AlgorithmDefinition<typeof hyperparameters.shape> = define
 export function defineAdaptiveAlgorithm(
   title: string,
   goodFor: string,
-  meanSquare: MeanSquare,
+  updateMeanSquare: MeanSquareUpdate,
   meanSquarePseudocode: string,
   meanSquareLine: Equation,
 ): AlgorithmDefinition<typeof hyperparameters.shape> {
@@ -89,14 +89,14 @@ export function defineAdaptiveAlgorithm(
     compressible: ['model'],
     hyperparameters,
     stepsPerRound: ({ localSteps }) => localSteps,
-    create: (settings, parts) => create(settings, parts, meanSquare),
+    create: (settings, parts) => createAdaptiveAlgorithm(settings, parts, updateMeanSquare),
   }
 }
 
-function create(
+function createAdaptiveAlgorithm(
   { serverLr, outerBeta, squareBeta, tau, localSteps }: z.output<typeof hyperparameters>,
   parts: AlgorithmParts,
-  meanSquare: MeanSquare,
+  updateMeanSquare: MeanSquareUpdate,
 ): ReturnType<AlgorithmDefinition['create']> {
   const initialSquares = parts.memory.space.zeros()
   initialSquares.write(new Float32Array(initialSquares.size).fill(tau * tau))
@@ -108,9 +108,9 @@ function create(
     { localSteps },
     parts,
     { momentum: u, tracker: v },
-    async (x, start) => {
+    async (x, roundStartModel) => {
       const [nextModel, meanModel, momentum, squares] = await Promise.all([
-        start.read(),
+        roundStartModel.read(),
         x.read(),
         u.read(),
         v.read(),
@@ -118,7 +118,7 @@ function create(
       for (let k = 0; k < nextModel.length; k++) {
         const d = meanModel[k] - nextModel[k]
         momentum[k] = outerBeta * momentum[k] + (1 - outerBeta) * d
-        squares[k] = meanSquare(squares[k], d * d, squareBeta)
+        squares[k] = updateMeanSquare(squares[k], d * d, squareBeta)
         nextModel[k] += (serverLr * momentum[k]) / (Math.sqrt(squares[k]) + tau)
       }
       u.write(momentum)

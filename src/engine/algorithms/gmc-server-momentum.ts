@@ -5,7 +5,7 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta })
 
 /**
- * A variant of GMC that compresses without momentum, and adds the momentum to the aggregate
+ * A variant of global momentum compression (gmc.ts) that compresses without momentum, and adds the momentum to the aggregate
  * afterwards.
  *
  * arXiv 1905.12948, Algorithm 3 (appendix).
@@ -40,10 +40,10 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
       model: x,
       async step(context) {
         e.add(1, await context.gradient(x))
-        const sent = await compressor.compress(e, context.step)
-        const mean = await context.averageMessage(sent)
-        e.addMessage(-1, sent)
-        m.scale(beta).addMessage(1, mean)
+        const sentMessage = await compressor.compress(e, context.step)
+        const meanMessage = await context.averageMessage(sentMessage)
+        e.addMessage(-1, sentMessage)
+        m.scale(beta).addMessage(1, meanMessage)
         x.add(-context.learningRate, m)
       },
       onRosterChange: (context) => context.makeCommon({ model: x, momentum: m }),

@@ -61,9 +61,9 @@ export function createGmc(
       if (lambda !== undefined) gradientPoint.set(x).add(-lambda * eta, e)
       e.add(residualHoldsSteps ? eta : 1, await context.gradient(gradientPoint))
       if (q.value) e.addMessage(beta, q.value)
-      const sent = await compressor.compress(e, context.step)
-      q.value = await context.averageMessage(sent)
-      e.addMessage(-1, sent)
+      const sentMessage = await compressor.compress(e, context.step)
+      q.value = await context.averageMessage(sentMessage)
+      e.addMessage(-1, sentMessage)
       x.addMessage(residualHoldsSteps ? -1 : -eta, q.value)
     },
     // Some workers may have taken the step in which others were interrupted, so the models can

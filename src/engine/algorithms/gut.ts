@@ -49,9 +49,9 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create({ mu }, { model: x, memory }) {
     const modelAtStepStart = memory.scratch()
-    const modelBefore = memory.vector('before')
-    const gradientBefore = memory.vector('gradientBefore')
-    const etaBefore = memory.value<number | null>('etaBefore', null)
+    const previousModel = memory.vector('before')
+    const previousGradient = memory.vector('gradientBefore')
+    const previousEta = memory.value<number | null>('etaBefore', null)
     return {
       model: x,
       async step(context) {
@@ -59,17 +59,17 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const g = await context.gradient(x)
         modelAtStepStart.set(x)
         x.add(-eta, g)
-        if (etaBefore.value !== null)
-          x.add((-mu * eta) / etaBefore.value, modelBefore)
-            .add((mu * eta) / etaBefore.value, modelAtStepStart)
-            .add(mu * eta, gradientBefore)
-        modelBefore.set(modelAtStepStart)
-        gradientBefore.set(g)
-        etaBefore.value = eta
+        if (previousEta.value !== null)
+          x.add((-mu * eta) / previousEta.value, previousModel)
+            .add((mu * eta) / previousEta.value, modelAtStepStart)
+            .add(mu * eta, previousGradient)
+        previousModel.set(modelAtStepStart)
+        previousGradient.set(g)
+        previousEta.value = eta
         await context.mix({ model: x })
       },
       async onRosterChange() {
-        etaBefore.value = null
+        previousEta.value = null
       },
     }
   },

@@ -8,7 +8,7 @@ const hyperparameters = z.object({ beta, gamma })
 
 /**
  * MoTEF: momentum tracking, in which models x and trackers v are gossiped through public copies h
- * and q, as in CHOCO-SGD.
+ * and q, as in CHOCO-SGD. In the pseudocode, n and p are the neighborhood's means of h and q.
  *
  * The trackers always sum to the momenta over the workers. With beta = 0 it is BEER (Zhao et al.,
  * NeurIPS 2022, arXiv 2201.13320). The paper's momentum is a weighted mean, (1 - lambda) m + lambda
@@ -49,8 +49,8 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ beta, gamma }, { model: x, memory, compressor }) {
     const m = memory.vector('m')
     const v = memory.vector('v')
-    const h = createMixedCopies(memory, ' of models')
-    const q = createMixedCopies(memory, ' of trackers')
+    const modelCopies = createMixedCopies(memory, ' of models')
+    const trackerCopies = createMixedCopies(memory, ' of trackers')
     const scratch = memory.scratch()
     return {
       model: x,
@@ -59,19 +59,19 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
         v.add(-1, m)
         m.scale(beta).add(1, g)
         v.add(1, m)
-        q.pull(v, gamma)
-        h.pull(x, gamma)
+        trackerCopies.pull(v, gamma)
+        modelCopies.pull(x, gamma)
         x.add(-context.learningRate, v)
         const increments = [
-          await compressor.compress(scratch.set(v).add(-1, q.ownCopy), context.step),
-          await compressor.compress(scratch.set(x).add(-1, h.ownCopy), context.step),
+          await compressor.compress(scratch.set(v).add(-1, trackerCopies.ownCopy), context.step),
+          await compressor.compress(scratch.set(x).add(-1, modelCopies.ownCopy), context.step),
         ]
         const [mixedTrackerIncrements, mixedModelIncrements] = await context.mixMessages(
           increments,
           ['tracker', 'model'],
         )
-        q.addIncrements(increments[0], mixedTrackerIncrements)
-        h.addIncrements(increments[1], mixedModelIncrements)
+        trackerCopies.addIncrements(increments[0], mixedTrackerIncrements)
+        modelCopies.addIncrements(increments[1], mixedModelIncrements)
       },
       async onRosterChange(context) {
         v.add(-1, m)
@@ -79,12 +79,12 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
         v.add(1, m)
         scratch.set(v)
         await context.makeCommon({ tracker: scratch })
-        q.restart(scratch)
+        trackerCopies.restart(scratch)
         // The model's copy is sent as a residual, because a vector that is sent as `model` would be
         // kept as this worker's model.
         scratch.set(x)
         await context.makeCommon({ residual: scratch })
-        h.restart(scratch)
+        modelCopies.restart(scratch)
       },
       correction(into) {
         into.set(v).add(-1, m)

@@ -26,11 +26,11 @@ const hyperparameters = z.object({
   rule: z
     .string()
     .superRefine((text, context) => {
-      const parsed = compileRule(text)
-      if ('problems' in parsed)
+      const compilation = compileRule(text)
+      if ('problems' in compilation)
         context.addIssue({
           code: 'custom',
-          message: formatRuleProblems(parsed.problems),
+          message: formatRuleProblems(compilation.problems),
           input: text,
         })
     })
@@ -77,18 +77,27 @@ const accumulatingRestrictions = {
  * Returns the definition for a rule's text, which says with whom it exchanges, and what it sends.
  */
 export function defineOwnRule(text: string): OwnRule {
-  const parsed = compileRule(text)
-  if ('problems' in parsed) return ownRule
-  const { method: exchangeKind, step, round } = countSent(parsed.rule.program)
-  const messages = step.messages + round.messages
+  const compilation = compileRule(text)
+  if ('problems' in compilation) return ownRule
+  const {
+    method: exchangeKind,
+    step: sentPerStep,
+    round: sentPerRound,
+  } = countSent(compilation.rule.program)
+  const compressedMessageCount = sentPerStep.messages + sentPerRound.messages
   const partnersByExchange = { mix: 'neighbors', average: 'everybody' } as const
   return {
     ...ownRule,
     partners: exchangeKind === null ? 'nobody' : partnersByExchange[exchangeKind],
-    compressors: messages > 0 ? 1 : 0,
-    whatIsSent: describeWhatIsSent(exchangeKind, step, round, parsed.rule.program.stepsPerRound),
-    ...(messages > 0 && exchangeKind === 'mix' && accumulatingRestrictions),
-    ...(needsCommonModel(parsed.rule.program) && {
+    compressors: compressedMessageCount > 0 ? 1 : 0,
+    whatIsSent: describeWhatIsSent(
+      exchangeKind,
+      sentPerStep,
+      sentPerRound,
+      compilation.rule.program.stepsPerRound,
+    ),
+    ...(compressedMessageCount > 0 && exchangeKind === 'mix' && accumulatingRestrictions),
+    ...(needsCommonModel(compilation.rule.program) && {
       whyNoSecureAggregation:
         'Its workers never average their models, from which all could continue when one of them leaves.',
     }),
@@ -97,9 +106,9 @@ export function defineOwnRule(text: string): OwnRule {
 
 function describeWhatIsSent(
   exchangeKind: 'mix' | 'average' | null,
-  step: SentCounts,
-  round: SentCounts,
-  steps: number,
+  sentPerStep: SentCounts,
+  sentPerRound: SentCounts,
+  stepsPerRound: number,
 ): string {
   if (exchangeKind === null) return 'Nothing.'
   const describeCounts = ({ vectors, messages }: SentCounts) =>
@@ -110,8 +119,10 @@ function describeWhatIsSent(
         : []),
     ].join(' and ')
   const parts = [
-    ...(describeCounts(step) ? [`${describeCounts(step)} after every step`] : []),
-    ...(describeCounts(round) ? [`${describeCounts(round)} after every ${steps} steps`] : []),
+    ...(describeCounts(sentPerStep) ? [`${describeCounts(sentPerStep)} after every step`] : []),
+    ...(describeCounts(sentPerRound)
+      ? [`${describeCounts(sentPerRound)} after every ${stepsPerRound} steps`]
+      : []),
   ]
   const text = parts.join(', and ')
   return `${text[0].toUpperCase()}${text.slice(1)}, to every ${exchangeKind === 'mix' ? 'neighbor' : 'other worker'}.`

@@ -28,9 +28,15 @@ interface PlansOfModel<Compiled> {
 export class PlanCache<Compiled extends AllocatedPlan> {
   private readonly models = new Map<Model, PlansOfModel<Compiled>>()
 
-  /** @param compile gets the number of networks that are to be computed at once */
+  /**
+   * @param compile gets the number of networks (copies of the model, each of a simulated worker)
+   * that are to be computed at once
+   */
   constructor(
-    private readonly compile: (plan: NetworkPlan, networks: number) => Compiled | Promise<Compiled>,
+    private readonly compile: (
+      plan: NetworkPlan,
+      networkCount: number,
+    ) => Compiled | Promise<Compiled>,
   ) {}
 
   /**
@@ -39,15 +45,15 @@ export class PlanCache<Compiled extends AllocatedPlan> {
    */
   get(
     model: Model,
-    batch: number,
+    batchSize: number,
     purpose: Purpose,
-    { mode, networks = 1 }: { mode?: Mode; networks?: number } = {},
+    { mode, networks: networkCount = 1 }: { mode?: Mode; networks?: number } = {},
   ): Promise<Compiled> {
     const { plans } = this.getModelPlans(model)
-    const key = `${batch} ${purpose} ${mode} ${networks}`
+    const key = `${batchSize} ${purpose} ${mode} ${networkCount}`
     const compiled =
       plans.get(key) ??
-      Promise.resolve(this.compile(compilePlan(model, batch, purpose, mode), networks))
+      Promise.resolve(this.compile(compilePlan(model, batchSize, purpose, mode), networkCount))
     plans.set(key, compiled)
     return compiled
   }
@@ -81,7 +87,10 @@ export class PlanCache<Compiled extends AllocatedPlan> {
   }
 }
 
-/** Returns the number of images in a batch, which for text has a label for each byte. */
+/**
+ * Returns the number of examples in a batch. For text, an example has a label for each of its
+ * positions.
+ */
 export const countExamples = ({ positions }: Model, { labels }: Batch): number =>
   labels.length / positions
 

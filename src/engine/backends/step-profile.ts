@@ -1,5 +1,5 @@
 /*
- * The result of profiling a training step, which both compiled backends give.
+ * The result of profiling a training step, which the backends simd and wgsl both give.
  */
 
 import { listRegions, type Operation } from '../plan/operations.ts'
@@ -7,15 +7,15 @@ import { listRegions, type Operation } from '../plan/operations.ts'
 /** The time of all executions of a kernel with one size. */
 export interface KernelTime {
   kernel: string
-  /** what it computes, in words */
+  /** The size of what it computes, in words. */
   size: string
   /** number of executions in a training step */
   dispatches: number
   /** time of all of them together */
   msPerStep: number
   /**
-   * speed of convolutions and matrix products, counted as if multiplied directly; null for other
-   * kernels
+   * The speed of convolutions and matrix products, in GFLOP/s of the direct method, even if a
+   * kernel needs fewer operations. Null for other kernels.
    */
   gflops: number | null
 }

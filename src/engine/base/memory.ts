@@ -48,25 +48,25 @@ export class Memory {
   }
 
   /**
-   * Returns the vector of this name with its saved values, or else with those of `start`, or else
+   * Returns the vector of this name with its saved values, or else with those of `initialValue`, or else
    * with zeros.
    */
-  vector(name: string, start?: Vector): Vector {
+  vector(name: string, initialValue?: Vector): Vector {
     const vector = this.space.zeros()
     const saved = this.unclaimedEntries.vectors.get(name)
     if (saved) vector.write(saved)
-    else if (start) vector.set(start)
+    else if (initialValue) vector.set(initialValue)
     this.unclaimedEntries.vectors.delete(name)
     this.vectorsByName.set(name, vector)
     return vector
   }
 
   /** Like `vector`, for plain data. */
-  value<T>(name: string, start: T): { value: T } {
+  value<T>(name: string, initialValue: T): { value: T } {
     const cell = {
       value: this.unclaimedEntries.values.has(name)
         ? (this.unclaimedEntries.values.get(name) as T)
-        : start,
+        : initialValue,
     }
     this.cells.set(name, cell)
     return cell
@@ -123,6 +123,8 @@ export class Memory {
 
   /**
    * Returns a copy of everything in this memory.
+   * @param isWithinRound whether a round is under way, so that the scratch vectors must be saved
+   * too
    * @param part selects one part of the vectors. Part 0 has the model and the values, and a part
    * after the last is empty.
    */

@@ -1,7 +1,7 @@
 /*
  * Stores text in the same form as images. An example is a passage of 257 consecutive tokens, each a
  * byte (vocabulary.ts). Its last token is also the first of the next passage, so that every token
- * is predicted once. A model reads a window of `context` tokens, and predicts the token after each.
+ * is predicted once. A model reads a window of `contextLength` tokens, and predicts the token after each.
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
@@ -64,37 +64,44 @@ export function createPassageSplitter(): (piece: string, isLast?: boolean) => Ui
 export function buildNextTokenBatch(
   passages: Uint8Array,
   starts: ArrayLike<number>,
-  context: number,
+  contextLength: number,
 ): Batch {
   return buildWindowBatch(
     passages,
     Array.from(starts, (start, i) => i * PASSAGE_BYTES + start),
-    context,
+    contextLength,
   )
 }
 
 /** Returns the number of offsets in a passage at which a window can start. */
-export const countWindowStarts = (context: number): number => PREDICTED_TOKENS - context + 1
+export const countWindowStarts = (contextLength: number): number =>
+  PREDICTED_TOKENS - contextLength + 1
 
 /** Returns the number of disjoint windows into which a passage is cut for evaluation. */
-export const countWindowsPerPassage = (context: number): number => PREDICTED_TOKENS / context
+export const countWindowsPerPassage = (contextLength: number): number =>
+  PREDICTED_TOKENS / contextLength
 
 /** Builds an evaluation batch, which has all disjoint windows of each passage. */
-export function buildAllWindowsBatch(passages: Uint8Array, context: number): Batch {
-  const windowsPerPassage = countWindowsPerPassage(context)
+export function buildAllWindowsBatch(passages: Uint8Array, contextLength: number): Batch {
+  const windowsPerPassage = countWindowsPerPassage(contextLength)
   const offsets = Array.from(
     { length: (passages.length / PASSAGE_BYTES) * windowsPerPassage },
-    (_, i) => Math.floor(i / windowsPerPassage) * PASSAGE_BYTES + (i % windowsPerPassage) * context,
+    (_, i) =>
+      Math.floor(i / windowsPerPassage) * PASSAGE_BYTES + (i % windowsPerPassage) * contextLength,
   )
-  return buildWindowBatch(passages, offsets, context)
+  return buildWindowBatch(passages, offsets, contextLength)
 }
 
-function buildWindowBatch(tokens: Uint8Array, offsets: readonly number[], context: number): Batch {
-  const bytes = new Uint8Array(offsets.length * context)
-  const labels = new Uint8Array(offsets.length * context)
+function buildWindowBatch(
+  tokens: Uint8Array,
+  offsets: readonly number[],
+  contextLength: number,
+): Batch {
+  const bytes = new Uint8Array(offsets.length * contextLength)
+  const labels = new Uint8Array(offsets.length * contextLength)
   for (const [i, offset] of offsets.entries()) {
-    bytes.set(tokens.subarray(offset, offset + context), i * context)
-    labels.set(tokens.subarray(offset + 1, offset + 1 + context), i * context)
+    bytes.set(tokens.subarray(offset, offset + contextLength), i * contextLength)
+    labels.set(tokens.subarray(offset + 1, offset + 1 + contextLength), i * contextLength)
   }
   // A batch has three crop values for each example. Zeros leave the tokens unchanged.
   const crops = new Int8Array(offsets.length * 3)

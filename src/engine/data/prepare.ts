@@ -86,7 +86,7 @@ export async function prepareImages(
   const exampleBytes = countImageBytes(dataset.imageShape)
   const totalCount = trainCount + testCount
   let copiedCount = 0
-  const advanceProgress = async () => {
+  const countCopiedImage = async () => {
     copiedCount++
     if (copiedCount % IMAGES_PER_PAUSE !== 0) return
     options.onProgress?.(copiedCount / totalCount)
@@ -116,7 +116,7 @@ export async function prepareImages(
         if (!indexByOwner.has(owner)) indexByOwner.set(owner, indexByOwner.size)
         owners[position] = indexByOwner.get(owner) ?? 0
       }
-      await advanceProgress()
+      await countCopiedImage()
     }
     firstRecord += records.count
   }
@@ -130,7 +130,7 @@ export async function prepareImages(
       records.copyImage(record, testBytes, position * exampleBytes)
       checkImage(record, testBytes.subarray(position * exampleBytes, (position + 1) * exampleBytes))
       testLabels[position] = records.getLabel(record)
-      await advanceProgress()
+      await countCopiedImage()
     }
   }
 

@@ -8,14 +8,14 @@ import sine from '@stdlib/math-base-special-sin'
 import type { ImageShape } from './dataset.ts'
 
 export const shiftNames = ['none', 'brightness', 'rotation', 'blur', 'color'] as const
-export type Shift = (typeof shiftNames)[number]
+export type FeatureShift = (typeof shiftNames)[number]
 
 /**
  * The darkest and the brightest worker differ from the original by this much, on a scale up to 255.
  */
 const MAX_BRIGHTNESS_SHIFT = 90
 /** The first and the last worker are tilted by this angle, in opposite directions. */
-const MAX_ROTATION = Math.PI / 5
+const MAX_ROTATION_RADIANS = Math.PI / 5
 /** The radius in pixels of the last worker's box blur. */
 const MAX_BLUR_RADIUS = 3
 /** Each worker's images have a tint of this strength, on a scale up to 255. */
@@ -28,7 +28,7 @@ const TINT_STRENGTH = 70
 export function applyFeatureShift(
   images: Uint8Array,
   shape: ImageShape,
-  shift: Shift,
+  shift: FeatureShift,
   { rank, workers }: { rank: number; workers: number },
 ): Uint8Array {
   const rankFraction = workers > 1 ? rank / (workers - 1) : 0
@@ -40,7 +40,7 @@ export function applyFeatureShift(
         clampToByte(value + MAX_BRIGHTNESS_SHIFT * (2 * rankFraction - 1)),
       )
     case 'rotation':
-      return rotateImages(images, shape, MAX_ROTATION * (2 * rankFraction - 1))
+      return rotateImages(images, shape, MAX_ROTATION_RADIANS * (2 * rankFraction - 1))
     case 'blur':
       return blurImages(images, shape, Math.round(MAX_BLUR_RADIUS * rankFraction))
     case 'color': {

@@ -21,7 +21,7 @@ export type Nouns = {
   example: string
   /** several examples, such as "rows" */
   examples: string
-  /** all that a user has added, such as "tables" */
+  /** Everything that a user has added, such as "tables". */
   data: string
   /** the everyday word on screens for school pupils, such as "pictures" for "images" */
   examplesForPupils: string
@@ -37,7 +37,10 @@ export interface UserData {
   pathPrefix: string
   /** A phrase for messages that says what that path names. */
   pathDescription: string
-  /** The field of a tab's presence message that says how much data it has. */
+  /**
+   * The field that says how much data a tab has, in the presence message by which it describes
+   * itself to the other tabs.
+   */
   presenceField: 'pictures' | 'passages' | 'table'
   /** The settings that describe such data. */
   settings: readonly UserSetting[]

@@ -25,39 +25,51 @@ export const IMPORT_LIMITS = {
   characters: 200_000,
 }
 
-const integer = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
-const count = integer.min(1)
-const counts = z.array(count).max(8)
-const epsilon = z.number().positive()
-const pair = z.array(count.max(256)).length(2)
-const window = { kernel: pair, stride: pair, pad: z.array(integer.min(0).max(256)).length(4) }
+const integerSchema = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
+const countSchema = integerSchema.min(1)
+const countsSchema = z.array(countSchema).max(8)
+const epsilonSchema = z.number().positive()
+const pairSchema = z.array(countSchema.max(256)).length(2)
+const windowFields = {
+  kernel: pairSchema,
+  stride: pairSchema,
+  pad: z.array(integerSchema.min(0).max(256)).length(4),
+}
 
-const tensorName = z.string().min(1).max(200)
+const tensorNameSchema = z.string().min(1).max(200)
 /**
  * A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its
  * axes, if that is another.
  */
-const tensor = z.tuple([tensorName, counts, z.array(integer.min(0).max(7)).max(8).optional()])
-const step = <const Ops extends readonly string[], Fields extends z.ZodRawShape>(
+const tensorSchema = z.tuple([
+  tensorNameSchema,
+  countsSchema,
+  z.array(integerSchema.min(0).max(7)).max(8).optional(),
+])
+const createStepSchema = <const Ops extends readonly string[], Fields extends z.ZodRawShape>(
   ops: Ops,
   fields: Fields,
 ) =>
   z.strictObject({
     op: z.literal(ops),
-    from: z.array(integer.min(0)).min(1),
-    tensors: z.array(tensor).max(4).optional(),
+    from: z.array(integerSchema.min(0)).min(1),
+    tensors: z.array(tensorSchema).max(4).optional(),
     ...fields,
   })
 
 const stepSchema = z.discriminatedUnion('op', [
-  step(['conv'], { out: count, groups: count, ...window }),
-  step(['dense'], { out: count }),
-  step(['pool'], { kind: z.enum(['max', 'mean']), countsPadding: z.boolean(), ...window }),
+  createStepSchema(['conv'], { out: countSchema, groups: countSchema, ...windowFields }),
+  createStepSchema(['dense'], { out: countSchema }),
+  createStepSchema(['pool'], {
+    kind: z.enum(['max', 'mean']),
+    countsPadding: z.boolean(),
+    ...windowFields,
+  }),
   /** `follow` is the momentum of the running statistics. */
-  step(['batch-norm'], { epsilon, follow: z.number() }),
-  step(['group-norm'], { epsilon, groups: count }),
-  step(['layer-norm'], { epsilon }),
-  step(['activation'], {
+  createStepSchema(['batch-norm'], { epsilon: epsilonSchema, follow: z.number() }),
+  createStepSchema(['group-norm'], { epsilon: epsilonSchema, groups: countSchema }),
+  createStepSchema(['layer-norm'], { epsilon: epsilonSchema }),
+  createStepSchema(['activation'], {
     fn: z.enum([
       'relu6',
       'leaky-relu',
@@ -72,24 +84,31 @@ const stepSchema = z.discriminatedUnion('op', [
     ]),
     slope: z.number().optional(),
   }),
-  step(['linear'], { factor: z.number(), offset: z.number() }),
-  step(['dropout'], { rate: z.number(), per: z.enum(['value', 'channel', 'example']) }),
-  step(['attention'], { heads: count }),
-  step(['crop'], { start: z.array(integer).max(8), step: counts, shape: counts }),
-  step(['transpose'], { order: z.array(integer).max(8) }),
-  step(['reshape', 'scale', 'shift'], { shape: counts }),
-  step(['relu', 'gelu', 'mean-pool', 'first-token', 'tokens', 'concat', 'add', 'multiply'], {}),
+  createStepSchema(['linear'], { factor: z.number(), offset: z.number() }),
+  createStepSchema(['dropout'], { rate: z.number(), per: z.enum(['value', 'channel', 'example']) }),
+  createStepSchema(['attention'], { heads: countSchema }),
+  createStepSchema(['crop'], {
+    start: z.array(integerSchema).max(8),
+    step: countsSchema,
+    shape: countsSchema,
+  }),
+  createStepSchema(['transpose'], { order: z.array(integerSchema).max(8) }),
+  createStepSchema(['reshape', 'scale', 'shift'], { shape: countsSchema }),
+  createStepSchema(
+    ['relu', 'gelu', 'mean-pool', 'first-token', 'tokens', 'concat', 'add', 'multiply'],
+    {},
+  ),
 ])
 
-const perChannel = z.array(z.number()).min(1).max(3)
+const perChannelSchema = z.array(z.number()).min(1).max(3)
 const graphSchema = z.strictObject({
   file: z.string().max(200),
-  input: z.tuple([count.max(1_024), count.max(1_024), z.literal([1, 3])]),
+  input: z.tuple([countSchema.max(1_024), countSchema.max(1_024), z.literal([1, 3])]),
   /** what is subtracted from pixels between 0 and 1, and what they are then divided by */
   normalization: z.literal('dataset').or(
     z.strictObject({
-      mean: perChannel,
-      std: perChannel.refine((std) => std.every((value) => value > 0)),
+      mean: perChannelSchema,
+      std: perChannelSchema.refine((std) => std.every((value) => value > 0)),
     }),
   ),
   steps: z.array(stepSchema).min(1).max(IMPORT_LIMITS.steps),
@@ -97,13 +116,13 @@ const graphSchema = z.strictObject({
    * tensors of steps that are never trained: buffers, constants, and parameters without
    * `requires_grad`
    */
-  frozen: z.array(tensorName).optional(),
+  frozen: z.array(tensorNameSchema).optional(),
   /**
    * Tensors of the state_dict that no step uses. They are kept so that an export has them again.
    */
-  kept: z.array(tensor).optional(),
+  kept: z.array(tensorSchema).optional(),
   /** further names of a tensor in the state_dict, each with the name that it has here */
-  aliases: z.array(z.tuple([tensorName, tensorName])).optional(),
+  aliases: z.array(z.tuple([tensorNameSchema, tensorNameSchema])).optional(),
 })
 
 /**
@@ -112,7 +131,7 @@ const graphSchema = z.strictObject({
  */
 export type GraphStep = z.output<typeof stepSchema>
 export type LayerGraph = z.output<typeof graphSchema>
-export type OriginalTensor = z.output<typeof tensor>
+export type OriginalTensor = z.output<typeof tensorSchema>
 
 export const normalizations: Record<string, LayerGraph['normalization']> = {
   dataset: 'dataset',
@@ -133,7 +152,7 @@ export const isImported = ({ model, layers }: { model?: string; layers?: string 
  */
 export const hasFixedTensors = (layers = ''): boolean => /"(frozen|kept)"\s*:/.test(layers)
 
-/** Whether what somebody has given as the model is the path of such a file. */
+/** Whether the value that a user has given as the model is the path of an ONNX file. */
 export const isOnnxFile = (model: unknown): model is string =>
   typeof model === 'string' && /\.onnx$/i.test(model)
 
@@ -195,29 +214,29 @@ export const countHeadClasses = ({ out }: Head): number => Math.max(2, out)
 export function buildImportedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const graph = readLayerGraph(extras.layers)
   const { file, frozen = [], kept: unusedTensors = [] } = graph
-  const g = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
-  const wires = [adaptInput(g, graph, extras.pixels)]
+  const builder = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
+  const wires = [adaptInput(builder, graph, extras.pixels)]
   for (const step of resizeHead(graph, classes)) {
-    g.nameOverrides = (step.tensors ?? []).map(([name]) => name)
-    wires.push(addGraphStep(g, step, wires))
+    builder.nameOverrides = (step.tensors ?? []).map(([name]) => name)
+    wires.push(addGraphStep(builder, step, wires))
   }
   let logits = wires[wires.length - 1]
   // A single logit z becomes the two logits 0 and z: the crop pads a zero in front.
-  if (String(g.shapeOf(logits)) === '1')
-    logits = g.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
-  if (String(g.shapeOf(logits)) !== String(classes))
+  if (String(builder.shapeOf(logits)) === '1')
+    logits = builder.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
+  if (String(builder.shapeOf(logits)) !== String(classes))
     throw createModelError(
-      `${file} gives ${g.shapeOf(logits).join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`,
+      `${file} gives ${builder.shapeOf(logits).join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`,
     )
-  for (const [name, shape] of unusedTensors) g.parameter(name, [computeProduct(shape)])
+  for (const [name, shape] of unusedTensors) builder.parameter(name, [computeProduct(shape)])
   const frozenNames = [...frozen, ...unusedTensors.map(([name]) => name)]
-  const model = { ...g.build('own-layers'), extras, alwaysFrozen: frozenNames }
+  const model = { ...builder.build('own-layers'), extras, alwaysFrozen: frozenNames }
   checkSize(model)
-  const names = new Set(listGraphTensors(graph).map(([name]) => name))
-  const isEachNamedOnce = [...model.parameters, ...model.state].every(({ name }) =>
-    names.delete(name),
+  const unmatchedNames = new Set(listGraphTensors(graph).map(([name]) => name))
+  const isEachTensorNamedOnce = [...model.parameters, ...model.state].every(({ name }) =>
+    unmatchedNames.delete(name),
   )
-  if (!isEachNamedOnce || names.size > 0)
+  if (!isEachTensorNamedOnce || unmatchedNames.size > 0)
     throw createModelError(
       'its steps do not name each of their tensors, or several share running statistics',
     )
@@ -265,28 +284,28 @@ function checkSize({ size, nodes }: Model): void {
 
 /** Converts images from their data set's size and normalization to those that the graph expects. */
 function adaptInput(
-  g: ModelBuilder,
+  builder: ModelBuilder,
   { file, input, normalization }: LayerGraph,
   pixels?: ModelExtras['pixels'],
 ): Wire {
-  const dataShape = g.shapeOf(g.input)
+  const dataShape = builder.shapeOf(builder.input)
   const [height, width, channels] = input
-  if (String(dataShape) === String(input) && normalization === 'dataset') return g.input
+  if (String(dataShape) === String(input) && normalization === 'dataset') return builder.input
   if (height !== width || dataShape[2] > channels || !pixels)
     throw createModelError(
       `${file} takes images of ${input.join(' x ')}, and the data has ${dataShape.join(' x ')}; images are only scaled to squares, and colors are not removed`,
     )
   const target = normalization === 'dataset' ? pixels : normalization
-  const forChannel = (activationCount: readonly number[], channel: number) =>
-    activationCount[channel] ?? activationCount[0]
+  const forChannel = (channelValues: readonly number[], channel: number) =>
+    channelValues[channel] ?? channelValues[0]
   const factors = [0, 1, 2].map((c) => forChannel(pixels.std, c) / forChannel(target.std, c))
   const offsets = [0, 1, 2].map(
     (c) => (forChannel(pixels.mean, c) - forChannel(target.mean, c)) / forChannel(target.std, c),
   )
-  const colored = g.resize('resized', g.input, { side: height, factors, offsets })
+  const rgbImage = builder.resize('resized', builder.input, { side: height, factors, offsets })
   return channels === 3
-    ? colored
-    : g.crop('gray', colored, { from: [0, 0, 0], step: [1, 1, 1], shape: input })
+    ? rgbImage
+    : builder.crop('gray', rgbImage, { from: [0, 0, 0], step: [1, 1, 1], shape: input })
 }
 
 /**
@@ -294,7 +313,7 @@ function adaptInput(
  * @param wires the images, and the outputs of all earlier steps
  * @throws LabError `model`
  */
-export function addGraphStep(g: ModelBuilder, step: GraphStep, wires: readonly Wire[]): Wire {
+export function addGraphStep(builder: ModelBuilder, step: GraphStep, wires: readonly Wire[]): Wire {
   const { op, from, tensors = [] } = step
   // A layer is named after its first tensor: `conv1.weight` gives `conv1`.
   const name = tensors[0]?.[0].replace(/\.[^.]*$/, '') ?? `${op} ${wires.length}`
@@ -308,60 +327,60 @@ export function addGraphStep(g: ModelBuilder, step: GraphStep, wires: readonly W
     const weight: Init = { kind: 'uniform', bound: 1 / Math.sqrt(fanIn) }
     return { weight, bias: tensors.length > 1 ? weight : undefined }
   }
-  const channels = g.shapeOf(x).at(-1) as number
+  const channels = builder.shapeOf(x).at(-1) as number
   switch (step.op) {
     case 'conv':
-      return g.conv(name, x, {
+      return builder.conv(name, x, {
         ...step,
         ...createDefaultInit((computeProduct(step.kernel) * channels) / step.groups),
       })
     case 'dense':
-      return g.dense(name, x, step.out, {
+      return builder.dense(name, x, step.out, {
         weight: createDefaultInit(channels).weight,
         bias: createDefaultInit(channels).bias ?? null,
       })
     case 'pool':
-      return g.pool(name, x, step)
+      return builder.pool(name, x, step)
     case 'batch-norm':
-      return g.batchNorm(name, x, 'batch', { epsilon: step.epsilon, momentum: step.follow })
+      return builder.batchNorm(name, x, 'batch', { epsilon: step.epsilon, momentum: step.follow })
     case 'group-norm':
-      return g.groupNorm(name, x, step.groups, 'group-norm', step.epsilon)
+      return builder.groupNorm(name, x, step.groups, 'group-norm', step.epsilon)
     case 'layer-norm':
-      return g.layerNorm(name, x, step.epsilon)
+      return builder.layerNorm(name, x, step.epsilon)
     case 'activation':
-      return g.activation(name, x, step.fn, step.slope)
+      return builder.activation(name, x, step.fn, step.slope)
     case 'linear':
-      return g.linear(name, x, step)
+      return builder.linear(name, x, step)
     case 'dropout':
-      return g.dropout(name, x, step.rate, step.per)
+      return builder.dropout(name, x, step.rate, step.per)
     case 'attention':
-      return g.attention(name, x, { heads: step.heads, temperature: null, mask: 'none' })
+      return builder.attention(name, x, { heads: step.heads, temperature: null, mask: 'none' })
     case 'crop':
-      return g.crop(name, x, { ...step, from: step.start })
+      return builder.crop(name, x, { ...step, from: step.start })
     case 'transpose':
-      return g.transpose(name, x, step.order)
+      return builder.transpose(name, x, step.order)
     case 'reshape':
-      return g.reshape(name, x, step.shape)
+      return builder.reshape(name, x, step.shape)
     case 'scale':
-      return g.scaleBy(name, x, step.shape)
+      return builder.scaleBy(name, x, step.shape)
     case 'shift':
-      return g.shiftBy(name, x, step.shape)
+      return builder.shiftBy(name, x, step.shape)
     case 'mean-pool':
-      return g.meanPool(name, x)
+      return builder.meanPool(name, x)
     case 'first-token':
-      return g.firstToken(name, x)
+      return builder.firstToken(name, x)
     case 'concat':
-      return g.concat(
+      return builder.concat(
         name,
         from.map((input) => wires[input]),
       )
     case 'add':
     case 'multiply':
-      return g[step.op](name, x, y)
+      return builder[step.op](name, x, y)
     case 'relu':
     case 'gelu':
     case 'tokens':
-      return g[step.op](name, x)
+      return builder[step.op](name, x)
     default:
       return step satisfies never
   }

@@ -115,8 +115,9 @@ export function buildModel(name: ModelName, data: DataShape, extras: ModelExtras
 }
 
 /**
- * The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers,
- * without the last layer's. By default the shared ones.
+ * Lists the weights of a model's convolutions and dense layers, except the last layer, as matrices
+ * [inputs, outputs]. It lists those of one `group` of parameters, and by default those that all
+ * workers share.
  */
 export function listInnerMatrices({ nodes }: Model, group?: Group): Matrix[] {
   const matrices = nodes

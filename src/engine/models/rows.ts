@@ -14,21 +14,23 @@ export function buildRowModel(
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
-  const g = new ModelBuilder(imageShape, extras)
-  const row = g.flatten('flatten', g.input)
+  const builder = new ModelBuilder(imageShape, extras)
+  const row = builder.flatten('flatten', builder.input)
   addHead(
-    g,
-    name === 'mlp' ? g.relu('dense1.relu', addDefaultDense(g, 'dense1', row, HIDDEN_WIDTH)) : row,
+    builder,
+    name === 'mlp'
+      ? builder.relu('dense1.relu', addDefaultDense(builder, 'dense1', row, HIDDEN_WIDTH))
+      : row,
     classes,
     extras,
   )
-  return g.build(name)
+  return builder.build(name)
 }
 
 /** Adds a dense layer with PyTorch's default initialization: uniform up to 1 / sqrt(inputs). */
-export function addDefaultDense(g: ModelBuilder, name: string, x: Wire, out: number): Wire {
-  const init: Init = { kind: 'uniform', bound: 1 / Math.sqrt(g.shapeOf(x)[0]) }
-  return g.dense(name, x, out, { weight: init, bias: init })
+export function addDefaultDense(builder: ModelBuilder, name: string, x: Wire, out: number): Wire {
+  const init: Init = { kind: 'uniform', bound: 1 / Math.sqrt(builder.shapeOf(x)[0]) }
+  return builder.dense(name, x, out, { weight: init, bias: init })
 }
 
 /**
@@ -37,13 +39,14 @@ export function addDefaultDense(g: ModelBuilder, name: string, x: Wire, out: num
  * steps of the target (stepped-head.ts).
  */
 export function addHead(
-  g: ModelBuilder,
+  builder: ModelBuilder,
   x: Wire,
   classes: number,
   { steppedTarget, regression }: ModelExtras,
 ): void {
-  const head = addDefaultDense(g, 'head', x, steppedTarget || regression ? 1 : classes)
-  if (steppedTarget) g.dense('steps', head, classes, { ...steppedHeadInit, rate: 0, biasRate: 0 })
+  const head = addDefaultDense(builder, 'head', x, steppedTarget || regression ? 1 : classes)
+  if (steppedTarget)
+    builder.dense('steps', head, classes, { ...steppedHeadInit, rate: 0, biasRate: 0 })
 }
 
 /**
@@ -57,17 +60,17 @@ const KNOTS = [-2.5, -1.15, -0.67, -0.32, 0, 0.32, 0.67, 1.15, 2.5]
  * becomes one ramp for each interval between two knots, from -1/2 to 1/2. A ramp is the difference
  * of two ReLUs, so two frozen layers compute it, and a stored row keeps one byte for each feature.
  */
-function addPiecewiseLinearEncoding(g: ModelBuilder): Wire {
+function addPiecewiseLinearEncoding(builder: ModelBuilder): Wire {
   const addFrozenDense = (name: string, x: Wire, weight: number[], bias: number[]) =>
-    g.dense(name, x, bias.length, {
+    builder.dense(name, x, bias.length, {
       weight: { kind: 'given', values: weight },
       bias: { kind: 'given', values: bias },
       rate: 0,
       biasRate: 0,
     })
-  const widths = KNOTS.slice(1).map((knot, i) => knot - KNOTS[i])
-  const features = g.patches('features', g.input, { size: 1, shift: 0 })
-  const hinges = g.relu(
+  const intervalWidths = KNOTS.slice(1).map((knot, i) => knot - KNOTS[i])
+  const features = builder.patches('features', builder.input, { size: 1, shift: 0 })
+  const hinges = builder.relu(
     'knots.relu',
     addFrozenDense(
       'knots',
@@ -76,18 +79,20 @@ function addPiecewiseLinearEncoding(g: ModelBuilder): Wire {
       KNOTS.map((knot) => -knot),
     ),
   )
-  // Ramp r is (hinge r - hinge r + 1) / width. These are the weights [knots, ramps] that compute
-  // it.
+  // Ramp r is (hinges[r] - hinges[r + 1]) / width, where a hinge is relu(feature - knot). These are
+  // the weights [knots, ramps] that compute the ramps.
   const rampWeights = KNOTS.flatMap((_, knot) =>
-    widths.map((width, ramp) => (Number(knot === ramp) - Number(knot === ramp + 1)) / width),
+    intervalWidths.map(
+      (width, ramp) => (Number(knot === ramp) - Number(knot === ramp + 1)) / width,
+    ),
   )
-  return g.flatten(
+  return builder.flatten(
     'encoded',
     addFrozenDense(
       'ramps',
       hinges,
       rampWeights,
-      widths.map(() => -0.5),
+      intervalWidths.map(() => -0.5),
     ),
   )
 }
@@ -97,18 +102,31 @@ function addPiecewiseLinearEncoding(g: ModelBuilder): Wire {
  * the raw ones, which still vary beyond the outer knots.
  */
 export function buildEncodingMlp({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
-  const g = new ModelBuilder(imageShape, extras)
-  const raw = addDefaultDense(g, 'dense1', g.flatten('flatten', g.input), HIDDEN_WIDTH)
-  const encoded = g.dense('dense1.encoded', addPiecewiseLinearEncoding(g), HIDDEN_WIDTH, {
-    weight: { kind: 'constant', value: 0 },
-    bias: null,
-  })
-  const hidden = g.relu('dense1.relu', g.add('dense1.sum', raw, encoded))
+  const builder = new ModelBuilder(imageShape, extras)
+  const fromRawFeatures = addDefaultDense(
+    builder,
+    'dense1',
+    builder.flatten('flatten', builder.input),
+    HIDDEN_WIDTH,
+  )
+  const fromEncodedFeatures = builder.dense(
+    'dense1.encoded',
+    addPiecewiseLinearEncoding(builder),
+    HIDDEN_WIDTH,
+    {
+      weight: { kind: 'constant', value: 0 },
+      bias: null,
+    },
+  )
+  const hidden = builder.relu(
+    'dense1.relu',
+    builder.add('dense1.sum', fromRawFeatures, fromEncodedFeatures),
+  )
   addHead(
-    g,
-    g.relu('dense2.relu', addDefaultDense(g, 'dense2', hidden, HIDDEN_WIDTH)),
+    builder,
+    builder.relu('dense2.relu', addDefaultDense(builder, 'dense2', hidden, HIDDEN_WIDTH)),
     classes,
     extras,
   )
-  return g.build('mlp-ple')
+  return builder.build('mlp-ple')
 }

@@ -11,7 +11,7 @@ import type { Fold } from './operations.ts'
  * Layers that can add a residual and apply a ReLU while they write their result. Dense layers can
  * only add a residual.
  */
-const fusingLayers: Layer['op'][] = ['group-norm', 'batch-norm']
+const fusingNormalizations: Layer['op'][] = ['group-norm', 'batch-norm']
 
 /**
  * A step of the graph: one node, or a normalization merged with the addition and ReLU that follow
@@ -38,60 +38,62 @@ export function fuseLayers(model: Model): FusedStep[] {
   const consumerCounts = model.nodes.map(() => 0)
   for (const { inputs } of model.nodes) for (const input of inputs) consumerCounts[input]++
   const canFuseFollowers = (nodeIndex: number) =>
-    consumerCounts[nodeIndex] === 1 && fusingLayers.includes(model.nodes[nodeIndex].layer.op)
+    consumerCounts[nodeIndex] === 1 &&
+    fusingNormalizations.includes(model.nodes[nodeIndex].layer.op)
 
   const mergedAway = new Set<number>()
-  const steps = new Map<number, FusedStep>()
+  const stepsByOutput = new Map<number, FusedStep>()
   model.nodes.forEach((node, output) => {
     const step = { node, inputs: node.inputs, residual: null, relu: false, output }
     // An addition is merged into a dense layer before it, unless a normalization can take it.
     if (node.layer.op === 'add' && !node.inputs.some(canFuseFollowers)) {
-      const dense = node.inputs.find(
+      const denseIndex = node.inputs.find(
         (input) => consumerCounts[input] === 1 && model.nodes[input].layer.op === 'dense',
       )
-      if (dense === undefined) return steps.set(output, step)
-      mergedAway.add(dense)
-      const residual = node.inputs[node.inputs[0] === dense ? 1 : 0]
-      return steps.set(output, {
+      if (denseIndex === undefined) return stepsByOutput.set(output, step)
+      mergedAway.add(denseIndex)
+      const residual = node.inputs[node.inputs[0] === denseIndex ? 1 : 0]
+      return stepsByOutput.set(output, {
         ...step,
-        node: model.nodes[dense],
-        inputs: model.nodes[dense].inputs,
+        node: model.nodes[denseIndex],
+        inputs: model.nodes[denseIndex].inputs,
         residual,
       })
     }
     // A ReLU is merged into the normalization before it, with the residual addition between them if
     // there is one.
-    const reluInput = node.layer.op === 'relu' ? node.inputs[0] : null
-    if (reluInput === null) return steps.set(output, step)
-    const { layer, inputs } = model.nodes[reluInput]
-    const isResidualSum = layer.op === 'add' && consumerCounts[reluInput] === 1
-    const normInSum = isResidualSum ? inputs.find(canFuseFollowers) : undefined
-    const norm = canFuseFollowers(reluInput) ? reluInput : normInSum
-    if (norm === undefined) return steps.set(output, step)
-    const residual = norm === reluInput ? null : inputs[inputs[0] === norm ? 1 : 0]
-    mergedAway.add(norm).add(reluInput)
-    return steps.set(output, {
-      node: model.nodes[norm],
-      inputs: model.nodes[norm].inputs,
+    const reluInputIndex = node.layer.op === 'relu' ? node.inputs[0] : null
+    if (reluInputIndex === null) return stepsByOutput.set(output, step)
+    const { layer, inputs } = model.nodes[reluInputIndex]
+    const isResidualSum = layer.op === 'add' && consumerCounts[reluInputIndex] === 1
+    const normIndexInSum = isResidualSum ? inputs.find(canFuseFollowers) : undefined
+    const normIndex = canFuseFollowers(reluInputIndex) ? reluInputIndex : normIndexInSum
+    if (normIndex === undefined) return stepsByOutput.set(output, step)
+    const residual = normIndex === reluInputIndex ? null : inputs[inputs[0] === normIndex ? 1 : 0]
+    mergedAway.add(normIndex).add(reluInputIndex)
+    return stepsByOutput.set(output, {
+      node: model.nodes[normIndex],
+      inputs: model.nodes[normIndex].inputs,
       residual,
       relu: true,
       output,
     })
   })
-  return [...steps].filter(([output]) => !mergedAway.has(output)).map(([, step]) => step)
+  return [...stepsByOutput].filter(([output]) => !mergedAway.has(output)).map(([, step]) => step)
 }
 
 /**
- * Merges each BatchNorm into the convolution before it, if that is trained and nothing else uses
- * its value.
+ * Merges each BatchNorm into the convolution before it, if nothing else uses the convolution's
+ * output, and no parameter of the two layers is frozen (`isBase`) or tied.
  */
 export function foldBatchNorms(steps: FusedStep[]): FusedStep[] {
-  const usedValues = steps.flatMap(({ inputs, residual }) => [...inputs, residual])
+  const consumedNodeIndices = steps.flatMap(({ inputs, residual }) => [...inputs, residual])
   const mergedAway = new Set<FusedStep>()
   const foldedSteps = steps.map((step): FusedStep => {
     const norm = step.node.layer
     const [input] = step.inputs
-    const hasOtherConsumer = usedValues.indexOf(input) !== usedValues.lastIndexOf(input)
+    const hasOtherConsumer =
+      consumedNodeIndices.indexOf(input) !== consumedNodeIndices.lastIndexOf(input)
     if (norm.op !== 'batch-norm' || hasOtherConsumer) return step
     const convStep = steps.find(({ output }) => output === input)
     const conv = convStep?.node.layer

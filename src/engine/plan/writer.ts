@@ -1,7 +1,7 @@
 /*
- * The builder with which rules.ts writes a plan. It does reverse-mode automatic differentiation:
- * each use of a value *contributes* to that value's gradient, and the writer keeps the running
- * sums.
+ * The builder with which rules.ts writes a plan, which is a list of operations over regions
+ * (tensors). It does reverse-mode automatic differentiation: each use of a value *contributes* to
+ * that value's gradient, and the writer keeps the running sums.
  */
 
 import type { Mode, Parameter } from '../models/types.ts'
@@ -75,10 +75,10 @@ export class PlanWriter {
   }
 
   /** Contributes a gradient from an operation that cannot add to the previous sum itself. */
-  contributeOperation(value: Region, operation: (gradient: Region) => Operation): void {
+  contributeOperation(value: Region, createOperation: (gradient: Region) => Operation): void {
     this.contribute(value, (addend) => {
       const gradient = this.createRegion(`d ${value.name}`, value.size)
-      this.emit(operation(gradient))
+      this.emit(createOperation(gradient))
       return this.addToSum(gradient, addend)
     })
   }
@@ -88,8 +88,8 @@ export class PlanWriter {
    * overwrites the gradients of its parameters. So the gradient that later layers have written is
    * saved first, and added back afterwards.
    */
-  accumulateTied(tied: Parameter[], writeGradients: () => void): void {
-    const saveOperations = tied
+  accumulateTied(tiedParameters: Parameter[], writeGradients: () => void): void {
+    const saveOperations = tiedParameters
       .filter((parameter) => this.writtenTiedParameters.has(parameter))
       .map((parameter) => ({
         op: 'tied-gradient' as const,
@@ -99,7 +99,7 @@ export class PlanWriter {
     for (const operation of saveOperations) this.emit({ ...operation, adds: false })
     writeGradients()
     for (const operation of saveOperations) this.emit({ ...operation, adds: true })
-    for (const parameter of tied) this.writtenTiedParameters.add(parameter)
+    for (const parameter of tiedParameters) this.writtenTiedParameters.add(parameter)
   }
 
   /**

@@ -65,7 +65,7 @@ export const getPrivacyUnit = (config: { clients: number; dataset: string }): st
   config.clients > 0 ? 'client' : getModality(config).nouns.example
 
 /** Whether shards may differ in size. */
-export const mayDifferInSize = (config: ShardSizeSettings): boolean =>
+export const mayShardsDifferInSize = (config: ShardSizeSettings): boolean =>
   findUserData(config) !== undefined || hasUnevenShards(config)
 
 /**
@@ -81,11 +81,11 @@ export function computeNoiseShare(
   config: PrivacySettings & ShardSizeSettings & { algorithm: AlgorithmConfig; personal: string },
   workers: number,
 ): number {
-  if (mayDifferInSize(config) || config.personal !== 'none') return 1
+  if (mayShardsDifferInSize(config) || config.personal !== 'none') return 1
   return hasSecureAggregation(config) && findAlgorithm(config.algorithm)?.sendsOnlySums
     ? 1 / Math.sqrt(Math.max(1, workers - 1))
     : 1
 }
 
-/** With two workers, each could subtract its own part from the sum. */
+/** With two workers, each could subtract its own part from the sum, and so learn the other's. */
 export const MIN_SECURE_AGGREGATION_WORKERS = 3

@@ -14,12 +14,13 @@ import { convertUnicode } from './unicode.ts'
 import { removeRepeatedFormulas } from './web-copies.ts'
 
 /** A comment. A percent sign begins one in LaTeX, but not after a number. */
-const COMMENT = /[#▷].*|(?<![\d\\]\s*)%.*|^\s*```.*/
+const COMMENT_PATTERN = /[#▷].*|(?<![\d\\]\s*)%.*|^\s*```.*/
 /** A line's prefix: its number in a listing, a bullet, or the mark of a quotation. */
-const LINE_PREFIX = /^(\s*)(?:[([]?\d+\s?[\]).:]*|[-+*◦▪>]+)(?=\s+\S.*(?:[=:]|\\gets|\\leftarrow))/
+const LINE_PREFIX_PATTERN =
+  /^(\s*)(?:[([]?\d+\s?[\]).:]*|[-+*◦▪>]+)(?=\s+\S.*(?:[=:]|\\gets|\\leftarrow))/
 /** A line's suffix: the number of an equation, and punctuation. */
-const LINE_SUFFIX = /(?:(?<=[\w')›][\s,;.]*)\s[([]\d+[)\]])?[\s,;.]*$/
-const ROUND_START = /^every\b/i
+const LINE_SUFFIX_PATTERN = /(?:(?<=[\w')›][\s,;.]*)\s[([]\d+[)\]])?[\s,;.]*$/
+const ROUND_START_PATTERN = /^every\b/i
 
 const measureIndentation = (line: string) => line.replace(/\t/g, '    ').search(/\S|$/)
 
@@ -28,13 +29,15 @@ const measureIndentation = (line: string) => line.replace(/\t/g, '    ').search(
  * superscripts are kept, since they could count either rounds or steps.
  */
 export function normalizeLines(lines: readonly string[]): string[] {
-  const stripped = removeRepeatedFormulas(lines).map((line) =>
-    convertUnicode(line).replace(COMMENT, '').replace(LINE_PREFIX, '$1'),
+  const strippedLines = removeRepeatedFormulas(lines).map((line) =>
+    convertUnicode(line).replace(COMMENT_PATTERN, '').replace(LINE_PREFIX_PATTERN, '$1'),
   )
   const formulas = joinContinuedLines(
-    raiseTimeIndices(stripped).map((line) => convertLatex(line).replace(LINE_SUFFIX, '')),
+    raiseTimeIndices(strippedLines).map((line) =>
+      convertLatex(line).replace(LINE_SUFFIX_PATTERN, ''),
+    ),
   )
-  const roundIndex = formulas.findIndex((line) => ROUND_START.test(line))
+  const roundIndex = formulas.findIndex((line) => ROUND_START_PATTERN.test(line))
   const stepLineCount = roundIndex < 0 ? formulas.length : roundIndex
   const normalized = unifyLetterCase([
     ...removeTimeIndices(formulas.slice(0, stepLineCount)),
@@ -42,7 +45,7 @@ export function normalizeLines(lines: readonly string[]): string[] {
   ])
   return normalized.map(
     (line, i) =>
-      `${' '.repeat(measureIndentation(stripped[i]))}${line.replace(/‹/g, '{').replace(/›/g, '}')}`,
+      `${' '.repeat(measureIndentation(strippedLines[i]))}${line.replace(/‹/g, '{').replace(/›/g, '}')}`,
   )
 }
 
@@ -51,26 +54,26 @@ export function normalizeLines(lines: readonly string[]): string[] {
  * above, and leaves an empty line, so that line numbers stay.
  */
 function joinContinuedLines(lines: readonly string[]): string[] {
-  const joined = [...lines]
+  const joinedLines = [...lines]
   let formulaIndex = 0
   lines.forEach((line, i) => {
     if (line === '') return
-    const continues =
+    const isContinuation =
       !line.includes('=') &&
-      !ROUND_START.test(line) &&
-      joined[formulaIndex].includes('=') &&
-      (/^[-+*/]/.test(line) || /[-+*/=]$/.test(joined[formulaIndex]))
-    if (!continues) formulaIndex = i
+      !ROUND_START_PATTERN.test(line) &&
+      joinedLines[formulaIndex].includes('=') &&
+      (/^[-+*/]/.test(line) || /[-+*/=]$/.test(joinedLines[formulaIndex]))
+    if (!isContinuation) formulaIndex = i
     else {
-      joined[formulaIndex] += ` ${line}`
-      joined[i] = ''
+      joinedLines[formulaIndex] += ` ${line}`
+      joinedLines[i] = ''
     }
   })
-  return joined
+  return joinedLines
 }
 
 /** Splits a name from its suffixes, such as `_i` and `_before`. */
-const NAME_AND_SUFFIX = /^(.*?)((?:_i)?(?:_(?:before|start|mean))?)$/
+const NAME_AND_SUFFIX_PATTERN = /^(.*?)((?:_i)?(?:_(?:before|start|mean))?)$/
 /** Names that are defined without an assignment. */
 const BUILT_IN_NAMES = ['x', 'g', 'eta', 'N', 'mix', 'average', 'senderAverage', 'compress', 'grad']
 
@@ -96,10 +99,10 @@ function unifyLetterCase(lines: readonly string[]): string[] {
   if (modelAlias) namesByLowerCase.set(modelAlias.toLowerCase(), 'x')
   return lines.map((line) =>
     line.replace(/[A-Za-z]\w*/g, (word) => {
-      const [, name, ending] = NAME_AND_SUFFIX.exec(word) ?? [null, word, '']
+      const [, name, suffix] = NAME_AND_SUFFIX_PATTERN.exec(word) ?? [null, word, '']
       return definedNames.has(name)
         ? word
-        : `${namesByLowerCase.get(name.toLowerCase()) ?? name}${ending}`
+        : `${namesByLowerCase.get(name.toLowerCase()) ?? name}${suffix}`
     }),
   )
 }

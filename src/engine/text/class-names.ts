@@ -8,7 +8,7 @@ export const MAX_CLASSES = 256
 export const MAX_CLASS_NAME_LENGTH = 100
 
 /** Matches one name of a list: in quotes, with inner quotes doubled, or up to the next comma. */
-const ITEM = /\s*(?:"((?:[^"]|"")*)"|([^\s",][^,]*|))\s*(?:,|$)/y
+const LIST_ITEM_PATTERN = /\s*(?:"((?:[^"]|"")*)"|([^\s",][^,]*|))\s*(?:,|$)/y
 
 /**
  * Joins names of classes into one text, as in fields, addresses, flags and model files: `cat, dog`.
@@ -34,9 +34,9 @@ function splitQuotedNames(text: string): string[] | null {
   if (!text.includes('"')) return null
   const names: string[] = []
   let areQuotesNeeded = false
-  ITEM.lastIndex = 0
-  while (ITEM.lastIndex < text.length) {
-    const item = ITEM.exec(text)
+  LIST_ITEM_PATTERN.lastIndex = 0
+  while (LIST_ITEM_PATTERN.lastIndex < text.length) {
+    const item = LIST_ITEM_PATTERN.exec(text)
     if (!item) return null
     const [, quoted, plain] = item
     areQuotesNeeded ||= quoted !== undefined && /,|""/.test(quoted)
@@ -49,7 +49,7 @@ function splitQuotedNames(text: string): string[] | null {
  * Returns the same text for names that people would consider equal: those that differ only in
  * letter case, or in how Unicode writes accents.
  */
-export const foldName = (name: string): string => name.normalize('NFC').toLowerCase()
+export const toComparableName = (name: string): string => name.normalize('NFC').toLowerCase()
 
 /**
  * Compares two names as people sort them: 1, 2, 10, and cat, Dog, eel. Models number their classes
@@ -67,7 +67,7 @@ export function compareNames(a: string, b: string): number {
 
 /** Splits a name into numbers and what is between them, without letter case and accents. */
 const splitForSorting = (name: string) =>
-  foldName(name)
+  toComparableName(name)
     .normalize('NFD')
     .replace(/[\u0300-\u036f]/g, '')
     .match(/\d+|\D+/g) ?? []

@@ -13,7 +13,7 @@ import type { Model } from '../models/types.ts'
 import { computePatchMoments } from '../models/whitening.ts'
 import { applyLabelAttack } from '../protection/attacks.ts'
 import { insertCanary } from '../protection/canary.ts'
-import { findDpSgd, mayDifferInSize } from '../protection/privacy.ts'
+import { findDpSgd, mayShardsDifferInSize } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
@@ -77,7 +77,7 @@ export class WorkerBatches {
       canFlip: config.mirroring !== 'none' && data.canFlip,
       /** Only a text model predicts at several positions, and this is its context length. */
       context: contextLength > 1 ? contextLength : undefined,
-      oncePerPass: findDpSgd(config) !== null && mayDifferInSize(config),
+      oncePerPass: findDpSgd(config) !== null && mayShardsDifferInSize(config),
     }
   }
 

@@ -30,7 +30,7 @@ interface PartsJob {
 }
 
 export interface PartResult {
-  /** the plan's `results` region, or the logits */
+  /** The loss, class and probability of each prediction (plan/compile.ts), or the logits. */
   results: Float32Array<ArrayBuffer>
   /** null unless a gradient was asked for */
   gradient: Float32Array<ArrayBuffer> | null
@@ -75,11 +75,14 @@ export class Helper implements LayerHelper {
     )
   }
 
-  computeLayer(layer: LayerJob) {
-    return this.callRemote(() => this.remote.computeLayer(transfer(layer, [layer.values.buffer])))
+  computeLayer(job: LayerJob) {
+    return this.callRemote(() => this.remote.computeLayer(transfer(job, [job.values.buffer])))
   }
 
-  /** To be called when the thread no longer helps. Comlink would wait for it forever. */
+  /**
+   * Resolves all pending calls with null. Call this when the thread no longer helps, because
+   * Comlink would wait for it forever.
+   */
   end(): void {
     this.hasEnded = true
     for (const resolve of this.pendingCalls) resolve(null)
@@ -134,7 +137,7 @@ export function delegateParts(
 export async function createHelperFunctions(backend: BackendName): Promise<HelperFunctions> {
   const heap = await openHeap(backend)
   const plans = new PlanCache((plan) => compileForCpu(plan, heap))
-  const computers = new Map<Model, PartComputer>()
+  const computersByModel = new Map<Model, PartComputer>()
   const models: Model[] = []
 
   async function computeParts({
@@ -146,8 +149,8 @@ export async function createHelperFunctions(backend: BackendName): Promise<Helpe
   }: PartsJob): Promise<PartResult[]> {
     if (typeof modelOrIndex !== 'number') models.push(modelOrIndex)
     const model = typeof modelOrIndex === 'number' ? models[modelOrIndex] : modelOrIndex
-    const computer = computers.get(model) ?? new PartComputer(model, heap, plans)
-    computers.set(model, computer)
+    const computer = computersByModel.get(model) ?? new PartComputer(model, heap, plans)
+    computersByModel.set(model, computer)
     const weights = new SimdVector(model.size, heap)
     const gradient = purpose === 'gradient' ? new SimdVector(model.size, heap) : null
     try {

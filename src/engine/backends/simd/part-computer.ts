@@ -43,31 +43,31 @@ export class PartComputer {
   async computeGradient(
     parameters: SimdVector,
     part: Batch,
-    gradient: number,
+    gradientAddress: number,
     helpers: readonly LayerHelper[] = [],
   ): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, countExamples(this.model, part), 'gradient', {
+    const cpuPlan = await this.plans.get(this.model, countExamples(this.model, part), 'gradient', {
       mode: part.mode,
     })
-    while (compiled.pendingRun) await compiled.pendingRun
+    while (cpuPlan.pendingRun) await cpuPlan.pendingRun
     if (helpers.length > 0) {
       const stateBefore = this.state?.copy()
-      const { steps, addresses } = this.loadBatch(compiled, parameters, part, gradient)
-      compiled.pendingRun = this.sharedLayers.run(
-        { layout: compiled.layout, steps },
+      const { steps, addresses } = this.loadBatch(cpuPlan, parameters, part, gradientAddress)
+      cpuPlan.pendingRun = this.sharedLayers.run(
+        { layout: cpuPlan.layout, steps },
         addresses,
         helpers,
       )
-      const isComplete = await compiled.pendingRun.finally(() => {
-        compiled.pendingRun = undefined
+      const isComplete = await cpuPlan.pendingRun.finally(() => {
+        cpuPlan.pendingRun = undefined
       })
-      if (isComplete) return this.readResults(compiled, part.labels.length)
+      if (isComplete) return this.readResults(cpuPlan, part.labels.length)
       // A helper has failed. The running statistics are restored, and this thread computes the part
       // alone.
       if (stateBefore) this.state?.write(stateBefore)
     }
-    this.run(compiled, parameters, part, gradient)
-    return this.readResults(compiled, part.labels.length)
+    this.run(cpuPlan, parameters, part, gradientAddress)
+    return this.readResults(cpuPlan, part.labels.length)
   }
 
   async logits(
@@ -75,12 +75,12 @@ export class PartComputer {
     part: Batch,
     mode: Mode,
   ): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, countExamples(this.model, part), 'logits', {
+    const cpuPlan = await this.plans.get(this.model, countExamples(this.model, part), 'logits', {
       mode,
     })
-    this.run(compiled, parameters, part)
-    const { logits } = compiled.plan
-    return this.heap.floats(compiled.layout.addressOf(logits), logits.size).slice()
+    this.run(cpuPlan, parameters, part)
+    const { logits } = cpuPlan.plan
+    return this.heap.floats(cpuPlan.layout.addressOf(logits), logits.size).slice()
   }
 
   /**
@@ -91,34 +91,34 @@ export class PartComputer {
   beginPass(parameters: SimdVector, part: Batch): PausedPass {
     let nextIndex = 0
     let savedValues = new Map<Region, Float32Array>()
-    return async (meanOffset) => {
-      const compiled = await this.plans.get(this.model, countExamples(this.model, part), 'logits', {
+    return async (batchNormMeanOffset) => {
+      const cpuPlan = await this.plans.get(this.model, countExamples(this.model, part), 'logits', {
         mode: 'evaluation',
       })
       const viewRegion = (region: Region) =>
-        this.heap.floats(compiled.layout.addressOf(region), region.size)
-      const stop = findStop(compiled.plan, meanOffset)
-      const { steps, addresses } = this.loadBatch(compiled, parameters, part, 0)
+        this.heap.floats(cpuPlan.layout.addressOf(region), region.size)
+      const pausePoint = findStop(cpuPlan.plan, batchNormMeanOffset)
+      const { steps, addresses } = this.loadBatch(cpuPlan, parameters, part, 0)
       for (const [region, values] of savedValues) viewRegion(region).set(values)
-      const dueSteps = new Set(compiled.steps.slice(nextIndex, stop.index))
+      const dueSteps = new Set(cpuPlan.steps.slice(nextIndex, pausePoint.index))
       for (const step of steps) if (dueSteps.has(step)) step.run(addresses)
-      nextIndex = stop.index
-      savedValues = new Map(stop.live.map((region) => [region, viewRegion(region).slice()]))
-      return savedValues.get(stop.input) as Float32Array
+      nextIndex = pausePoint.index
+      savedValues = new Map(pausePoint.live.map((region) => [region, viewRegion(region).slice()]))
+      return savedValues.get(pausePoint.input) as Float32Array
     }
   }
 
   /** Evaluates at most EVALUATION_PART_SIZE images. @returns the plan's results */
   async evaluate(parameters: SimdVector, part: Batch): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, EVALUATION_PART_SIZE, 'evaluation', {
+    const cpuPlan = await this.plans.get(this.model, EVALUATION_PART_SIZE, 'evaluation', {
       mode: part.mode,
     })
-    this.run(compiled, parameters, part)
-    return this.readResults(compiled, part.labels.length)
+    this.run(cpuPlan, parameters, part)
+    return this.readResults(cpuPlan, part.labels.length)
   }
 
-  run(compiled: CpuPlan, parameters: SimdVector, batch: Batch, gradient = 0): void {
-    const { steps, addresses } = this.loadBatch(compiled, parameters, batch, gradient)
+  run(cpuPlan: CpuPlan, parameters: SimdVector, batch: Batch, gradientAddress = 0): void {
+    const { steps, addresses } = this.loadBatch(cpuPlan, parameters, batch, gradientAddress)
     for (const step of steps) step.run(addresses)
   }
 
@@ -132,7 +132,7 @@ export class PartComputer {
     { layout, plan, scratchAddress, steps }: CpuPlan,
     parameters: SimdVector,
     batch: Batch,
-    gradient: number,
+    gradientAddress: number,
   ) {
     const { heap } = this
     const { images, labels, targets } = batch
@@ -156,7 +156,7 @@ export class PartComputer {
     }
     const addresses = {
       parameters: parameters.address,
-      gradient,
+      gradient: gradientAddress,
       state: this.state?.address ?? 0,
       scratch: scratchAddress,
     }

@@ -42,7 +42,11 @@ export async function profileStep(
   const [x, gradient, state] = [runner.space.zeros(), runner.space.zeros(), runner.state]
   x.write(initialParameters(model, 0))
   await runner.gradient(x, batch, gradient)
-  const { steps, scratchAddress } = await plans.get(model, countExamples(model, batch), 'gradient')
+  const { steps: boundOperations, scratchAddress } = await plans.get(
+    model,
+    countExamples(model, batch),
+    'gradient',
+  )
   const getAddress = (vector: unknown) => (vector as { address: number } | null)?.address ?? 0
   const addresses = {
     parameters: getAddress(x),
@@ -52,26 +56,29 @@ export async function profileStep(
   }
 
   const peakGflopsBefore = measurePeakGflops(heap, seconds)
-  const stepMs = measureFastestMs(() => steps.forEach((step) => step.run(addresses)), seconds)
+  const stepMs = measureFastestMs(
+    () => boundOperations.forEach((boundOperation) => boundOperation.run(addresses)),
+    seconds,
+  )
   const kernels = groupBy(
-    steps,
+    boundOperations,
     ({ operation }) => `${operation.op}: ${describeSize(operation)}`,
-  ).map((equalSteps): KernelTime => {
+  ).map((operationsOfKind): KernelTime => {
     const msPerStep = measureFastestMs(
-      () => equalSteps.forEach((step) => step.run(addresses)),
+      () => operationsOfKind.forEach((boundOperation) => boundOperation.run(addresses)),
       seconds,
     )
-    const [{ operation }] = equalSteps
-    const flops = equalSteps.length * countFlops(operation)
+    const [{ operation }] = operationsOfKind
+    const flops = operationsOfKind.length * countFlops(operation)
     return {
       kernel: operation.op.replaceAll('-', ' '),
       size: describeSize(operation),
-      dispatches: equalSteps.length,
+      dispatches: operationsOfKind.length,
       msPerStep,
       gflops: flops > 0 ? flops / msPerStep / 1e6 : null,
     }
   })
-  const flops = steps.reduce((sum, { operation }) => sum + countFlops(operation), 0)
+  const flops = boundOperations.reduce((sum, { operation }) => sum + countFlops(operation), 0)
   return {
     peakGflops: Math.max(peakGflopsBefore, measurePeakGflops(heap, seconds)),
     stepMs,
@@ -86,8 +93,8 @@ function countFlops(operation: Operation): number {
 
 /** Returns the speed of multiplications and additions in registers alone, in GFLOP/s. */
 function measurePeakGflops({ kernels }: Heap, seconds: number): number {
-  const ms = measureFastestMs(() => kernels.multiplyAdds(PEAK_ROUNDS, 0.5), seconds)
-  return (PEAK_ROUNDS * PEAK_ROUND_FLOPS) / ms / 1e6
+  const elapsedMs = measureFastestMs(() => kernels.multiplyAdds(PEAK_ROUNDS, 0.5), seconds)
+  return (PEAK_ROUNDS * PEAK_ROUND_FLOPS) / elapsedMs / 1e6
 }
 
 /**
@@ -100,14 +107,14 @@ const MIN_MEASUREMENT_MS = 10
  * down, but nothing makes it faster than it is.
  */
 function measureFastestMs(work: () => void, seconds: number): number {
-  let [count, fastestMs] = [1, Number.POSITIVE_INFINITY]
+  let [repetitions, fastestMs] = [1, Number.POSITIVE_INFINITY]
   const start = performance.now()
   do {
     const startedAt = performance.now()
-    for (let i = 0; i < count; i++) work()
-    const ms = performance.now() - startedAt
-    if (ms >= MIN_MEASUREMENT_MS) fastestMs = Math.min(fastestMs, ms / count)
-    else count *= 2
+    for (let i = 0; i < repetitions; i++) work()
+    const elapsedMs = performance.now() - startedAt
+    if (elapsedMs >= MIN_MEASUREMENT_MS) fastestMs = Math.min(fastestMs, elapsedMs / repetitions)
+    else repetitions *= 2
   } while (fastestMs === Number.POSITIVE_INFINITY || performance.now() - start < seconds * 1000)
   return fastestMs
 }

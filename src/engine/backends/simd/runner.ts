@@ -105,9 +105,9 @@ export function createSimdRunner(
 
     beginPass: (parameters, batch) => computer.beginPass(parameters as SimdVector, batch),
 
-    async prepare(batch) {
-      const sizes = new Set(splitForGradient(model, batch).map(({ count }) => count))
-      await Promise.all([...sizes].map((size) => plans.get(model, size, 'gradient')))
+    async prepare(batchSize) {
+      const partSizes = new Set(splitForGradient(model, batchSize).map(({ count }) => count))
+      await Promise.all([...partSizes].map((size) => plans.get(model, size, 'gradient')))
       await plans.get(model, EVALUATION_PART_SIZE, 'evaluation')
       return null
     },
@@ -133,8 +133,8 @@ async function computeGradientInParts(
   batch: Batch,
   gradientSum: SimdVector,
 ): Promise<Float32Array> {
-  const count = countExamples(model, batch)
-  const parts = splitForGradient(model, count, batch.mode !== undefined)
+  const exampleCount = countExamples(model, batch)
+  const parts = splitForGradient(model, exampleCount, batch.mode !== undefined)
   // With BatchNorm, a batch is often a single part. Helpers then share the work of its layers.
   if (parts.length === 1)
     return computer.computeGradient(
@@ -144,7 +144,7 @@ async function computeGradientInParts(
       model.batchNormScope ? helpers : [],
     )
   const resultsPerExample = RESULTS_PER_PREDICTION * model.positions
-  const results = new Float32Array(resultsPerExample * count)
+  const results = new Float32Array(resultsPerExample * exampleCount)
   const stateBefore = computer.state?.copy() ?? null
   const stateAfter = stateBefore?.slice()
   const delegatedResults = delegateParts(
@@ -171,13 +171,13 @@ async function computeGradientInParts(
     )
     if (helperResult?.gradient) gradient.write(helperResult.gradient)
     // Each gradient is the mean over its part's images, so it is weighted by their share.
-    if (i > 0) gradientSum.add(part.count / count, partGradient)
-    else gradientSum.scale(part.count / count)
+    if (i > 0) gradientSum.add(part.count / exampleCount, partGradient)
+    else gradientSum.scale(part.count / exampleCount)
     // Each part's change of the running statistics is weighted by the same share.
     const partState = helperResult ? helperResult.state : computer.state?.copy()
     if (stateBefore && stateAfter && partState)
       for (let k = 0; k < stateAfter.length; k++)
-        stateAfter[k] += (part.count / count) * (partState[k] - stateBefore[k])
+        stateAfter[k] += (part.count / exampleCount) * (partState[k] - stateBefore[k])
   }
   if (stateAfter) computer.state?.write(stateAfter)
   partGradient.dispose()

@@ -63,11 +63,11 @@ export class SimdVector implements Vector {
     return this
   }
 
-  addMessage(a: number, m: Message): this {
-    const values = this.getValuesForMessage(m)
-    if (m.kind === 'dense') return this.addDense(a, m)
+  addMessage(a: number, message: Message): this {
+    const values = this.getValuesForMessage(message)
+    if (message.kind === 'dense') return this.addDense(a, message)
     const factor = Math.fround(a)
-    forEachValue(m, (index, value) => {
+    forEachValue(message, (index, value) => {
       values[index] += Math.fround(factor * value)
     })
     return this
@@ -82,9 +82,9 @@ export class SimdVector implements Vector {
     return codes
   }
 
-  zeroAt(m: Message): this {
-    const values = this.getValuesForMessage(m)
-    forEachValue(m, (index) => {
+  zeroAt(message: Message): this {
+    const values = this.getValuesForMessage(message)
+    forEachValue(message, (index) => {
       values[index] = 0
     })
     return this
@@ -155,47 +155,53 @@ export class SimdVector implements Vector {
    * Adds a times a dense message, chunk by chunk. The message is plain values, quantized codes, or
    * a weighted sum (`terms`) of quantized messages.
    */
-  private addDense(a: number, m: Extract<Message, { kind: 'dense' }>): this {
+  private addDense(a: number, message: Extract<Message, { kind: 'dense' }>): this {
     const { heap, size } = this
-    const [sum, decodedTerm, codes] = [0, 1, 2].map(() => heap.allocate(CHUNK_SIZE))
+    const [sumAddress, termAddress, codesAddress] = [0, 1, 2].map(() => heap.allocate(CHUNK_SIZE))
     for (let first = 0; first < size; first += CHUNK_SIZE) {
       const count = Math.min(CHUNK_SIZE, size - first)
-      if (m.terms) heap.floats(sum, count).fill(0)
-      else if (isCoded(m)) this.decode(m, first, sum, codes)
-      else heap.floats(sum, count).set(m.values.subarray(first, first + count))
-      for (const { weight, message } of m.terms ?? []) {
-        this.decode(message, first, decodedTerm, codes)
-        heap.kernels.addInDoubles(sum, weight, decodedTerm, count)
+      if (message.terms) heap.floats(sumAddress, count).fill(0)
+      else if (isCoded(message)) this.decode(message, first, sumAddress, codesAddress)
+      else heap.floats(sumAddress, count).set(message.values.subarray(first, first + count))
+      for (const { weight, message: term } of message.terms ?? []) {
+        this.decode(term, first, termAddress, codesAddress)
+        heap.kernels.addInDoubles(sumAddress, weight, termAddress, count)
       }
-      heap.kernels.addScaled(this.address + 4 * first, a, sum, count)
+      heap.kernels.addScaled(this.address + 4 * first, a, sumAddress, count)
     }
-    for (const address of [codes, decodedTerm, sum]) heap.release(address)
+    for (const address of [codesAddress, termAddress, sumAddress]) heap.release(address)
     return this
   }
 
-  /** Dequantizes the chunk that begins at `first`. Its codes are first copied to `scratch`. */
+  /** Dequantizes the chunk that begins at `first`. Its codes are first copied to `scratchAddress`. */
   private decode(
     { size, bits, codes }: CodedMessage,
     first: number,
-    into: number,
-    scratch: number,
+    targetAddress: number,
+    scratchAddress: number,
   ): void {
     const count = Math.min(CHUNK_SIZE, size - first)
     const headers = codes.subarray(getCodesOffset(first, bits), getCodesOffset(first + count, bits))
     const start = getCodesOffset(size, bits) + (first * bits) / 8
-    const heapCodes = this.heap.bytes(scratch, countValueBytes(count, bits))
+    const heapCodes = this.heap.bytes(scratchAddress, countValueBytes(count, bits))
     heapCodes.set(headers)
     heapCodes.set(codes.subarray(start, start + heapCodes.length - headers.length), headers.length)
-    this.heap.kernels.dequantize(into, count, bits, scratch, scratch + headers.length)
+    this.heap.kernels.dequantize(
+      targetAddress,
+      count,
+      bits,
+      scratchAddress,
+      scratchAddress + headers.length,
+    )
   }
 
   private values(): Float32Array<ArrayBuffer> {
     return this.heap.floats(this.address, this.size)
   }
 
-  private getValuesForMessage(m: Message): Float32Array {
-    if (m.size !== this.size)
-      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+  private getValuesForMessage(message: Message): Float32Array {
+    if (message.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${message.size} do not fit`)
     return this.values()
   }
 

@@ -140,11 +140,11 @@ export class Gpu {
    * Returns all shader code of a training step. Autotuning skips variants for which it is the same.
    */
   generateStepCode(model: Model, batch: number, kernels: KernelVariants): string {
-    const { work: kernelCalls } = generateKernels(
+    const { work: plannedKernels } = generateKernels(
       compilePlan(model, batch, 'gradient').operations,
       getTiles(kernels, readDeviceLimits(this.commands.device)),
     )
-    return kernelCalls.map(({ kernel }) => generateShader(kernel)).join()
+    return plannedKernels.map(({ kernel }) => generateShader(kernel)).join()
   }
 
   /**

@@ -18,14 +18,14 @@ import type { Tiles } from './tiles.ts'
  * Number of integers in a uniform block, because offsets into a uniform buffer must be multiples of
  * 256 bytes.
  */
-const BLOCK_INTEGERS = 64
+const INTEGERS_PER_UNIFORM_BLOCK = 64
 const MIB = 2 ** 20
 
 export interface Dispatch {
   name: string
   /** null for the dispatch that adds up the partial gradients of all operations */
   operation: Operation | null
-  /** what it computes, in words */
+  /** The size of what it computes, in words. */
   size: string
   /** Its multiplications and additions, if it is a convolution or a matrix product. */
   flops: number
@@ -73,8 +73,8 @@ export async function compileForGpu(
   pipelines: Pipelines,
   { tiles, lossScale = 1, networks: requestedNetworks = 1 }: CompileOptions,
 ): Promise<GpuPlan> {
-  const { work, slices } = generateKernels(plan.operations, tiles, lossScale)
-  const singleNetworkKernels = work.map(({ kernel }) => kernel)
+  const { work: plannedKernels, slices } = generateKernels(plan.operations, tiles, lossScale)
+  const singleNetworkKernels = plannedKernels.map(({ kernel }) => kernel)
   const { device } = commands
   const memory = new BufferMemory(
     plan,
@@ -102,7 +102,7 @@ export async function compileForGpu(
         buffer: memory.locate(kernelMemory).buffer,
       })),
     ]
-    const { operation } = work[index]
+    const { operation } = plannedKernels[index]
     return {
       name: kernel.name,
       operation,
@@ -122,7 +122,7 @@ export async function compileForGpu(
   }
   const bytes = memory.bytes + uniforms.buffer.size
   const errors = await Promise.all([device.popErrorScope(), device.popErrorScope()])
-  const error = errors.find((scope) => scope !== null)
+  const error = errors.find((scopeError) => scopeError !== null)
   if (error) {
     destroy()
     const subject = networks === 1 ? '' : `${networks} workers with `
@@ -146,11 +146,14 @@ function createUniformBuffer(
   kernels: readonly Kernel[],
   commands: Commands,
 ): { buffer: GPUBuffer; blocks: GPUBufferBinding[] } {
-  const allIntegers = new Int32Array(kernels.length * BLOCK_INTEGERS)
+  const allIntegers = new Int32Array(kernels.length * INTEGERS_PER_UNIFORM_BLOCK)
   const blocks = kernels.map((kernel, index) => {
     const integers = packIntegers(kernel)
-    allIntegers.set(integers, index * BLOCK_INTEGERS)
-    return { offset: index * BLOCK_INTEGERS * 4, size: Math.ceil(integers.length / 4) * 16 }
+    allIntegers.set(integers, index * INTEGERS_PER_UNIFORM_BLOCK)
+    return {
+      offset: index * INTEGERS_PER_UNIFORM_BLOCK * 4,
+      size: Math.ceil(integers.length / 4) * 16,
+    }
   })
   const buffer = commands.createBuffer(allIntegers.length * 4, GPUBufferUsage.UNIFORM, 'integers')
   commands.device.queue.writeBuffer(buffer, 0, allIntegers)

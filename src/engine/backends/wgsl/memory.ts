@@ -15,9 +15,9 @@ import type { GradientSlices } from './kernels/workgroups/slices.ts'
 type BufferKey = Exclude<KernelMemory, object> | number
 
 /** Vectors of four floats begin at multiples of this. */
-const ALIGNMENT = 16
+const ALIGNMENT_BYTES = 16
 /** The most memory for several networks. This is about what a ResNet20 needs for a batch of 256. */
-const MAX_BYTES = 2 ** 29
+const MAX_TOTAL_BYTES = 2 ** 29
 
 /**
  * The buffers of a plan. If it computes several networks at once, each buffer has a part for every
@@ -27,6 +27,7 @@ export class BufferMemory {
   /** bytes that one network needs */
   private readonly bytesPerNetwork: ReadonlyMap<BufferKey, number>
   private readonly buffers = new Map<BufferKey, GPUBuffer>()
+  /** The frozen weights of a pretrained model, which all plans on the device share. */
   private base: SharedCopy<GPUBuffer> | undefined
   /** number of networks for which there is room */
   readonly networks: number
@@ -72,13 +73,13 @@ export class BufferMemory {
     this.bytesPerNetwork = new Map(
       wordCounts.map(([key, count]) => [
         key,
-        Math.max(ALIGNMENT, Math.ceil((count * 4) / ALIGNMENT) * ALIGNMENT),
+        Math.max(ALIGNMENT_BYTES, Math.ceil((count * 4) / ALIGNMENT_BYTES) * ALIGNMENT_BYTES),
       ]),
     )
     const sizes = [...this.bytesPerNetwork.values()]
     const fittingNetworks = Math.min(
       maxStorageBufferBindingSize / Math.max(...sizes),
-      MAX_BYTES / sizes.reduce((sum, size) => sum + size, 0),
+      MAX_TOTAL_BYTES / sizes.reduce((sum, size) => sum + size, 0),
     )
     const passCount = Math.ceil(requestedNetworks / Math.max(1, Math.floor(fittingNetworks)))
     this.networks = Math.ceil(requestedNetworks / passCount)

@@ -29,27 +29,30 @@ export async function profileStep(
   variants = getDefaultVariants(choice),
 ): Promise<StepProfile> {
   const gpu = await Gpu.open(choice)
-  const parts = gpu.createRunnerParts(variants)
+  const runnerParts = gpu.createRunnerParts(variants)
   const { commands, pipelines } = gpu
-  const runner = createWgslRunner(model, parts)
+  const runner = createWgslRunner(model, runnerParts)
   const [parameters, gradient] = [runner.space.zeros(), runner.space.zeros()]
   parameters.write(initialParameters(model, 0))
   await runner.gradient(parameters, batch, gradient)
   await runner.loss()
-  const compiled = await parts.plans.get(model, countExamples(model, batch), 'gradient')
-  const record = ({ pipeline, group, grid }: Dispatch) => commands.dispatch(pipeline, group, grid)
+  const compiled = await runnerParts.plans.get(model, countExamples(model, batch), 'gradient')
+  const recordDispatch = ({ pipeline, group, grid }: Dispatch) =>
+    commands.dispatch(pipeline, group, grid)
   const stopwatch = await Stopwatch.start(commands)
-  const stepMs = await stopwatch.time(() => compiled.dispatches.forEach(record), seconds)
+  const stepMs = await stopwatch.time(() => compiled.dispatches.forEach(recordDispatch), seconds)
   const measureCurrentPeak = () => measurePeakGflops({ commands, pipelines, stopwatch }, seconds)
   const peakGflopsBefore = await measureCurrentPeak()
 
-  const kinds = groupBy(compiled.dispatches, ({ name, size }) => `${name}: ${size}`)
+  const dispatchesByKind = groupBy(compiled.dispatches, ({ name, size }) => `${name}: ${size}`)
   const kernels: KernelTime[] = []
-  for (const dispatchesOfKind of kinds) {
+  for (const dispatchesOfKind of dispatchesByKind) {
     // With and without an addend or a ReLU, the shaders differ.
     let msPerStep = 0
-    for (const sameShader of groupBy(dispatchesOfKind, ({ pipeline }) => pipeline))
-      msPerStep += sameShader.length * (await stopwatch.time(() => record(sameShader[0]), seconds))
+    for (const dispatchesOfShader of groupBy(dispatchesOfKind, ({ pipeline }) => pipeline))
+      msPerStep +=
+        dispatchesOfShader.length *
+        (await stopwatch.time(() => recordDispatch(dispatchesOfShader[0]), seconds))
     const [{ name, size }] = dispatchesOfKind
     const flops = sumFlops(dispatchesOfKind)
     kernels.push({

@@ -25,15 +25,17 @@ export interface FilterTile {
   /** `channels` for a 1x1 kernel, which has fewer sums to keep for each channel */
   denseChannels: number
   outChannels: number
-  /** The rows are cut into as many slices as this number of threads allows. */
+  /**
+   * The number of threads to aim for. The rows are divided among as many threads as this allows.
+   */
   threads: number
 }
 
 /** How kernels divide their work on an adapter. */
 export interface Tiles {
   /**
-   * whether to use kernels whose threads work in groups that share memory, where there are any
-   * (kernels/index.ts)
+   * Whether to use the kernels with workgroup (shared) memory, for the operations that have such a
+   * kernel (kernels/index.ts).
    */
   usesWorkgroupMemory: boolean
   /** the largest number of threads (lanes) in a workgroup: 256, or 128 in compatibility mode */
@@ -127,8 +129,8 @@ export const variantsByFamily = {
     small: () => ({
       fusesNormalization: false,
       maxGemmPixels: 4,
-      conv: SMALL_CONV,
-      inputGradient: SMALL_CONV,
+      conv: SMALL_CONV_TILE,
+      inputGradient: SMALL_CONV_TILE,
     }),
   },
   attention: {
@@ -141,7 +143,7 @@ export const variantsByFamily = {
   },
 } satisfies Record<string, Record<string, (device: DeviceLimits) => Partial<Tiles>>>
 
-const SMALL_CONV: ConvTile = { pixels: 2, channels: 8, loadWidth: 4 }
+const SMALL_CONV_TILE: ConvTile = { pixels: 2, channels: 8, loadWidth: 4 }
 
 export type KernelFamily = keyof typeof variantsByFamily
 export const kernelFamilies = Object.keys(variantsByFamily) as KernelFamily[]
@@ -167,17 +169,21 @@ export function getTiles(
   device: DeviceLimits = { lanes: 256, subgroupSize: 0 },
 ): Tiles {
   if (variants === 'plain') return softwareTiles
-  const changes = kernelFamilies.map((family) =>
-    (variantsByFamily[family] as Record<string, (limits: DeviceLimits) => object>)[
-      variants[family]
-    ](device),
-  )
-  return Object.assign({ ...hardwareTiles, lanes: device.lanes }, ...changes)
+  const tileOverrides = kernelFamilies.map((family) => {
+    const familyVariants = variantsByFamily[family] as Record<
+      string,
+      (limits: DeviceLimits) => object
+    >
+    const getTileOverrides = familyVariants[variants[family]]
+    return getTileOverrides(device)
+  })
+  return Object.assign({ ...hardwareTiles, lanes: device.lanes }, ...tileOverrides)
 }
 
 /**
- * The kernels before autotuning. Those with workgroup memory are 4 to 8 times slower on
- * SwiftShader. llvmpipe is software too, but stands in for hardware in `npm run test:gpu-drivers`.
+ * Returns the variants that are used before autotuning. Kernels with workgroup memory are 4 to 8
+ * times slower on the software adapter SwiftShader. llvmpipe is software too, but stands in for
+ * hardware in `npm run test:gpu-drivers`.
  */
 export const getDefaultVariants = ({
   adapter,

@@ -53,11 +53,11 @@ export function decodePickledText(value: PickleValue | undefined): string | unde
 }
 
 /**
- * @param globals the functions and classes that the file may name
+ * @param allowedGlobals the functions and classes that the file may name
  * @throws LabError `dataset` that names the file, the byte offset and what is there
  */
-export function readPickle(file: NamedBytes, globals: readonly string[]): PickleValue {
-  const machine = new PickleMachine(file, globals)
+export function readPickle(file: NamedBytes, allowedGlobals: readonly string[]): PickleValue {
+  const machine = new PickleMachine(file, allowedGlobals)
   if (file.bytes[0] !== PROTO)
     machine.fail('expected a pickle of protocol 2 to 5, which begins with 0x80')
   for (let opcode = machine.readOpcode(); opcode !== STOP; opcode = machine.readOpcode()) {
@@ -141,22 +141,22 @@ class PickleMachine {
     return bytes.subarray(this.offset - count, this.offset)
   }
 
-  /** Reads a little-endian unsigned integer of `width` bytes. */
-  readUnsigned(width: number): number {
-    return this.readBytes(width).reduceRight((sum, byte) => sum * 256 + byte, 0)
+  /** Reads a little-endian unsigned integer of `byteCount` bytes. */
+  readUnsigned(byteCount: number): number {
+    return this.readBytes(byteCount).reduceRight((sum, byte) => sum * 256 + byte, 0)
   }
 
   /** Reads a little-endian integer in two's complement. */
-  readSigned(width: number): number {
-    return this.readBytes(width).reduceRight(
-      (sum, byte, i) => (i === width - 1 && byte > 127 ? byte - 256 : sum * 256 + byte),
+  readSigned(byteCount: number): number {
+    return this.readBytes(byteCount).reduceRight(
+      (sum, byte, i) => (i === byteCount - 1 && byte > 127 ? byte - 256 : sum * 256 + byte),
       0,
     )
   }
 
-  /** Reads a length of `width` bytes, and then that many bytes. */
-  readLengthPrefixed(width: number): Uint8Array {
-    return this.readBytes(this.readUnsigned(width))
+  /** Reads a length of `byteCount` bytes, and then that many bytes. */
+  readLengthPrefixed(byteCount: number): Uint8Array {
+    return this.readBytes(this.readUnsigned(byteCount))
   }
 
   readLine(): Uint8Array {

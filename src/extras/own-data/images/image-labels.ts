@@ -9,10 +9,10 @@
 
 import {
   compareNames,
-  foldName,
   formatNameList,
   LabError,
   TextError,
+  toComparableName,
   truncateText,
 } from '../../../engine/index.ts'
 import {
@@ -104,7 +104,9 @@ async function applyWordnetNames(
   const getFirstSynonym = (imageClass: ImageClass) => getSynonyms(imageClass).split(',')[0]
   const isNameAmbiguous = (imageClass: ImageClass, getName: typeof getSynonyms) =>
     foundClasses.classes.some(
-      (other) => other !== imageClass && foldName(getName(other)) === foldName(getName(imageClass)),
+      (other) =>
+        other !== imageClass &&
+        toComparableName(getName(other)) === toComparableName(getName(imageClass)),
     )
   const classes = foundClasses.classes.map((imageClass) => {
     // Two classes may have the same first synonym: a crane is a bird and a machine. Such classes
@@ -373,13 +375,13 @@ function groupByLabel(
   for (const position of imagePaths.keys()) {
     const label = labels.get(position)
     if (label === undefined) continue
-    const imageClass = classes.get(foldName(label)) ?? {
+    const imageClass = classes.get(toComparableName(label)) ?? {
       positions: [] as number[],
       spellings: new Map<string, number>(),
     }
     imageClass.positions.push(position)
     imageClass.spellings.set(label, (imageClass.spellings.get(label) ?? 0) + 1)
-    classes.set(foldName(label), imageClass)
+    classes.set(toComparableName(label), imageClass)
   }
   const mergedSpellings = [...classes.values()]
     .filter(({ spellings }) => spellings.size > 1)

@@ -4,7 +4,7 @@
  */
 
 import { isActive, type Tab } from '../../../cluster/index.ts'
-import { foldName, PASSAGE_BYTES, type TableLayout } from '../../../engine/index.ts'
+import { PASSAGE_BYTES, type TableLayout, toComparableName } from '../../../engine/index.ts'
 import { getTableSums } from '../room/table-sums.ts'
 import { createClassKey, nameClass } from '../room/taught-classes.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
@@ -28,7 +28,7 @@ export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
     if (JSON.stringify(classes) === countedClassesJson) return
     countedClassesJson = JSON.stringify(classes)
     const countImages = (name: string) =>
-      data.labels.filter((label) => foldName(label) === foldName(name)).length
+      data.labels.filter((label) => toComparableName(label) === toComparableName(name)).length
     coordinator.updateAbout({
       pictures: classes.map(({ key, name }) => ({ key, count: countImages(name) })),
     })
@@ -38,7 +38,9 @@ export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
   // In a locked room, such as a classroom, only the host decides which classes there are.
   if (room.getState().locked) return
   const hasClass = (name: string) =>
-    coordinator.getState().classes.some((other) => foldName(other.name) === foldName(name))
+    coordinator
+      .getState()
+      .classes.some((other) => toComparableName(other.name) === toComparableName(name))
   for (const name of listDistinctLabels(data.labels))
     if (!hasClass(name))
       await nameClass(

@@ -8,7 +8,6 @@ import {
   compareNames,
   countImageBytes,
   type Examples,
-  foldName,
   getModality,
   type ImageShape,
   type LibraryInputFormat,
@@ -19,6 +18,7 @@ import {
   type RunConfig,
   resolveOwnImageFormat,
   splitIntoPassages,
+  toComparableName,
   truncateText,
   usesLegacyPipeline,
 } from '../../../engine/index.ts'
@@ -232,7 +232,7 @@ export function checkImageInput(input: unknown, field: string): Pixels {
 
 /** Returns the distinct labels, ignoring letter case, in natural order. */
 export const listDistinctLabels = (labels: readonly string[]): string[] =>
-  [...new Map(labels.toReversed().map((name) => [foldName(name), name])).values()].sort(
+  [...new Map(labels.toReversed().map((name) => [toComparableName(name), name])).values()].sort(
     compareNames,
   )
 
@@ -241,8 +241,8 @@ export function listIndicesOfRunClasses(
   labels: readonly string[],
   { classNames }: RunConfig,
 ): number[] {
-  const classes = new Set(classNames.map(foldName))
-  return labels.flatMap((name, i) => (classes.has(foldName(name)) ? [i] : []))
+  const classes = new Set(classNames.map(toComparableName))
+  return labels.flatMap((name, i) => (classes.has(toComparableName(name)) ? [i] : []))
 }
 
 /**
@@ -256,7 +256,7 @@ export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | u
     const layout = parseTableLayout(config.table)
     return layout ? encodeTable(data.table, layout) : undefined
   }
-  const classes = config.classNames.map(foldName)
+  const classes = config.classNames.map(toComparableName)
   const usedIndices = listIndicesOfRunClasses(data.labels, config)
   const isLegacy = usesLegacyPipeline(config)
   const scaleImages = (shape: ImageShape) => {
@@ -270,7 +270,7 @@ export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | u
   }
   return {
     images: scaleImages(resolveOwnImageFormat(config).imageShape),
-    labels: Uint8Array.from(usedIndices, (i) => classes.indexOf(foldName(data.labels[i]))),
+    labels: Uint8Array.from(usedIndices, (i) => classes.indexOf(toComparableName(data.labels[i]))),
     ...(getModality(config).needsBackbone &&
       !isLegacy && { backboneImages: scaleImages(backbone.input.imageShape) }),
   }

@@ -10,7 +10,7 @@ import {
   type RunCoordinator,
   RunRefused,
 } from '../../../cluster/index.ts'
-import { foldName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
+import { MAX_CLASS_NAME_LENGTH, toComparableName } from '../../../engine/index.ts'
 import { sanitizeName } from '../../../p2p/index.ts'
 
 /** Each class gets a card on the screen, which limits their number. */
@@ -60,7 +60,7 @@ export function addOrRenameClass(
   if (problem) return problem
   const name = sanitizeName(typedName)
   const namesake = classes.find(
-    (other) => other.key !== key && foldName(other.name) === foldName(name),
+    (other) => other.key !== key && toComparableName(other.name) === toComparableName(name),
   )
   if (namesake) return `There already is a class “${namesake.name}”.`
   if (classes.some((other) => other.key === key))

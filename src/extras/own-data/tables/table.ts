@@ -4,7 +4,7 @@
  * rows.
  */
 
-import { foldName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
+import { MAX_CLASS_NAME_LENGTH, toComparableName } from '../../../engine/index.ts'
 import { findConversionFactor } from './units.ts'
 
 export const MAX_TABLE_ROWS = 1_000_000
@@ -66,7 +66,7 @@ export type Column = { name: string; isTyped?: boolean } & (
  * as “Blood pressure” and “blood_pressure”.
  */
 export const toNameKey = (name: string): string =>
-  foldName(truncateName(name)).replace(/[\s_]+/g, '')
+  toComparableName(truncateName(name)).replace(/[\s_]+/g, '')
 
 /** Returns a function that finds a column by any spelling of its name. The first match wins. */
 export function createNameLookup<Named extends { name: string }>(

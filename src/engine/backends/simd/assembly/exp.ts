@@ -8,7 +8,9 @@ import { keepFirstLanes, multiplyAdd, sumLanes } from './lanes'
 /** 1.5 x 2^23. A float of this size has no digits after the point, and its last bits are a whole number. */
 const ROUNDING_SHIFT: f32 = 12582912
 
-// Constants are read from memory, because engines create other constants anew at every use, which takes longer than the arithmetic.
+// Constants are read from memory, because WebAssembly engines create other constants anew at every use, which takes longer than the arithmetic.
+// By byte offset: 0 the smallest exponent, 4 log2(e), 8 the rounding shift, 12 and 16 -ln 2, 20 to 40 the coefficients of the polynomial,
+// 44 one, and 48 the largest exponent.
 const constants: usize = memory.data<f32>([
   -87,
   <f32>Math.LOG2E,
@@ -37,8 +39,9 @@ export function exponentiateAndSum(from: usize, to: usize, factor: f32, shift: f
 }
 
 /**
- * Computes to [count] = e^(factor from + shift), in whole vectors of four. The error is about 1 unit in the last place. Results are 0 below e^-87 and
- * e^88 above it. It uses Cody and Waite's reduction, as in Cephes' expf.
+ * Computes to [count] = e^x for x = factor from + shift, in whole vectors of four. The error is
+ * about 1 unit in the last place. The result is 0 for x < -87, and e^88 for x > 88. It uses Cody
+ * and Waite's reduction, as in Cephes' expf.
  */
 export function exponentiate(from: usize, to: usize, factor: f32, shift: f32, count: i32): void {
   const roundingShift = v128.load32_splat(constants + 8)

@@ -17,8 +17,11 @@ export const FORWARD = 0
 export const INPUT_GRADIENT = 1
 export const FILTER_GRADIENT = 2
 
-/** Computes a pass (FORWARD, INPUT_GRADIENT or FILTER_GRADIENT) with 16-bit integers. `x`, `weight` and `y` are the values or their
- * gradients, as the pass needs. The gradient of the input is added to what `x` holds. */
+/**
+ * Computes a pass (FORWARD, INPUT_GRADIENT or FILTER_GRADIENT) with 16-bit integers. `x`, `weight`
+ * and `y` are the values or their gradients, as the pass needs. `count` is the number of output
+ * pixels in the batch. The gradient of the input is added to what `x` holds.
+ */
 export function convolveQuantizedPatches(
   pass: i32,
   x: usize,
@@ -66,7 +69,7 @@ export function convolveQuantizedPatches(
 
 /**
  * Adds patches [patchCount, kernel, kernel, channels], which belong to the output pixels from `first` on, to the input pixels that they came from.
- * With `gathers`, it fills the patches from those pixels instead. Pixels in the border count as zeros.
+ * With `gathers`, it fills the patches from those pixels instead. Pixels in the padding count as zeros.
  */
 export function movePatches(
   gathers: bool,

@@ -1,5 +1,7 @@
 // Matrices are row-major. A leading dimension (ld) is the distance between rows in floats. The right factor of a product is packed into panels
 // of 16 columns, [columns / 16][k][16], with zeros behind the last column. A tile of 2 x 16 results fits into the 16 registers of x86.
+// a' is the transpose of a. In the innermost loops, `nextA`, `nextAddend` and `nextC` are the bytes between rows, `stepA` and `stepB` the bytes
+// between the terms of a sum, and `c12` accumulates row 1 and the third four columns of a tile.
 //
 // Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
 // array is absent if its address is 0.
@@ -54,7 +56,10 @@ export function packTransposed(b: usize, ldb: i32, k: i32, n: i32, packed: usize
   }
 }
 
-/** Transposes 4 x 4 floats from four rows of a matrix to four rows of a panel. */
+/**
+ * Transposes 4 x 4 floats from four rows of a matrix, which are `row` bytes apart, to four rows of
+ * a panel.
+ */
 function transposeFour(from: usize, row: usize, to: usize): void {
   const a = v128.load(from)
   const b = v128.load(from + row)
@@ -290,7 +295,10 @@ function multiplyPanel(
   }
 }
 
-/** Computes `count` times two rows: c [2, 16] = a b (+ addend). All distances are in bytes. */
+/**
+ * Computes `count` tiles c [2, 16] = a b (+ addend), one below the other. All distances are in
+ * bytes.
+ */
 function multiplyRowPairs(
   count: i32,
   a: usize,
@@ -369,7 +377,10 @@ function multiplyRowPairs(
   } while (--count)
 }
 
-/** Computes edge [4, 8] = a b. Rows behind the one with number `last` repeat it. All distances are in bytes. */
+/**
+ * Computes `edgeTile` [4, 8] = a b. `last` is the index of the last row of a, which is read in
+ * place of all later rows. All distances are in bytes.
+ */
 function multiplyNarrowTile(
   a: usize,
   nextA: usize,

@@ -6,7 +6,11 @@
 import { add } from './arithmetic'
 import { addScaled } from './vector'
 
-/** Computes y [batch, patches, features] from x [batch, height, width, channels], or with a shift from x and its four shifted copies. */
+/**
+ * Cuts x [batch, height, width, channels] into patches of `size` x `size` pixels, and writes them
+ * to y [batch, patches, features]. With a shift, the features also include four shifted copies of
+ * x.
+ */
 export function extractPatches(x: usize, y: usize, batch: i32, height: i32, width: i32, channels: i32, size: i32, shift: i32): void {
   const copies = shift === 0 ? 1 : 5
   for (let n = 0; n < batch; n++)
@@ -57,7 +61,10 @@ export function classTokenGradient(
   for (let n = 0; n < batch; n++) memory.copy(dx + <usize>n * (imageBytes - row), dy + <usize>n * imageBytes + row, imageBytes - row)
 }
 
-/** Computes y [rows, outColumns] = addend (or zero) + factor x [rows, inColumns], whose columns move right by `shift`. The narrower lies within the wider. */
+/**
+ * Computes y [rows, outColumns] = addend (or zero) + factor x [rows, inColumns], whose columns move
+ * right by `shift`. After that shift, the narrower of the two matrices must lie within the wider.
+ */
 export function shiftColumns(x: usize, addend: usize, y: usize, rows: i32, inColumns: i32, outColumns: i32, shift: i32, factor: f32): void {
   if (addend) memory.copy(y, addend, (<usize>(rows * outColumns)) << 2)
   else memory.fill(y, 0, (<usize>(rows * outColumns)) << 2)

@@ -20,7 +20,7 @@ import {
   LOCATE_OUTPUT,
   loopOverInputs,
   loopOverOutputs,
-  pickSides,
+  pickImageSizes,
 } from './window.ts'
 
 /**
@@ -53,7 +53,7 @@ function describeVectors(shape: ConvShape, ...offsets: number[]) {
      * channels of one group.
      */
     integers: {
-      ...pickSides(shape),
+      ...pickImageSizes(shape),
       inChannels: channels / inputWidth,
       outChannels: outChannels / width,
       inputs,

@@ -16,28 +16,28 @@ export function broadcast({
   y,
 }: OperationOf<'broadcast'>): Kernel {
   const [memory, offset] = 'id' in b ? [b, 0] : (['parameters', b.offset] as const)
-  const width = chooseVectorWidth(channels, offset)
-  const type = vectorType(width)
+  const vectorWidth = chooseVectorWidth(channels, offset)
+  const type = vectorType(vectorWidth)
   return {
     name: 'broadcast',
     buffers: { a: { memory: a, type }, b: { memory, type }, y: { memory: y, type, writes: true } },
-    integers: { positions, channels: channels / width, offset: offset / width },
-    threads: y.size / width,
+    integers: { positions, channels: channels / vectorWidth, offset: offset / vectorWidth },
+    threads: y.size / vectorWidth,
     body: `store_y(i, load_a(i) ${kind === 'add' ? '+' : '*'} load_b(g.offset + i / g.channels / g.positions * g.channels + i % g.channels));`,
   }
 }
 
 /**
- * The gradient of a parameter is a sum over all rows, in slices. For that of a region, each thread
- * goes through the positions of one example.
+ * Computes the gradient of b. For a parameter, it is a sum over all rows, which is divided into
+ * slices. For a region, each thread sums over the positions of one example.
  */
 export function broadcastGradient(
   { shape: { positions, channels }, dy, a, db }: OperationOf<'broadcast-gradient'>,
-  chunk: number,
+  rowsPerSlice: number,
 ): Kernel[] {
-  if (!('id' in db)) return rowSum(dy, db, chunk, a)
-  const width = chooseVectorWidth(channels)
-  const type = vectorType(width)
+  if (!('id' in db)) return rowSum(dy, db, rowsPerSlice, a)
+  const vectorWidth = chooseVectorWidth(channels)
+  const type = vectorType(vectorWidth)
   return [
     {
       name: 'broadcast gradient',
@@ -46,8 +46,8 @@ export function broadcastGradient(
         ...(a && { a: { memory: a, type } }),
         db: { memory: db, type, writes: true },
       },
-      integers: { positions, channels: channels / width },
-      threads: db.size / width,
+      integers: { positions, channels: channels / vectorWidth },
+      threads: db.size / vectorWidth,
       loops: [positions],
       body: `
 var sum = ${type}();

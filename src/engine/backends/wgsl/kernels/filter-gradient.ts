@@ -29,8 +29,14 @@ export function convFilterGradient(
   preferredTile: FilterTile,
 ): Kernel[] {
   const { weight } = operation
-  const { commonFields, slices, outputLanes, accumulatorCount, locateSum, accumulate } =
-    describeItems(operation, preferredTile)
+  const {
+    commonFields,
+    slices,
+    outputLanes: outputVectorWidth,
+    accumulatorCount,
+    locateSum,
+    accumulate,
+  } = buildSharedKernelParts(operation, preferredTile)
   const { buffers, integers } = commonFields
   const hasOneSlice = slices === 1
   const sliceKernel: Kernel = {
@@ -39,7 +45,7 @@ export function convFilterGradient(
       ...buffers,
       out: {
         memory: hasOneSlice ? 'gradient' : 'partial',
-        type: vectorType(outputLanes),
+        type: vectorType(outputVectorWidth),
         writes: true,
       },
     },
@@ -60,14 +66,15 @@ const THREADS_PER_TEAM = 8
 const TEAMS_PER_WORKGROUP = 16
 const LANES = THREADS_PER_TEAM * TEAMS_PER_WORKGROUP
 /**
- * Sums that threads exchange at a time, through 4 KiB. Safari and Firefox clear workgroup memory
- * with a single thread, so more costs them time.
+ * The number of sums that threads exchange at a time, through 4 KiB of workgroup memory. Safari and
+ * Firefox clear that memory with a single thread, so more of it costs them time.
  */
 const SUMS_PER_EXCHANGE = 2
 
 /**
- * Threads skip the rows of dy whose taps are outside the image. With this little padding, those of
- * kernel row `pad` skip none, and can sum the bias.
+ * Whether the filter gradient's kernel can also sum the bias gradient. Threads skip the rows of dy
+ * whose taps are outside the image. If the padding is less than half the kernel, the threads of
+ * kernel row `pad` skip none.
  */
 export const canSumBias = ({ kernel, pad }: ConvShape): boolean => 2 * pad < kernel
 
@@ -84,14 +91,14 @@ export function workgroupFilterGradient(
   const {
     commonFields,
     slices,
-    outputLanes,
+    outputLanes: outputVectorWidth,
     accumulatorCount,
     biasAccumulatorCount,
     locateSum,
     accumulate,
-  } = describeItems(operation, preferredTile, THREADS_PER_TEAM)
+  } = buildSharedKernelParts(operation, preferredTile, THREADS_PER_TEAM)
   const { buffers, integers, threads, loops } = commonFields
-  const type = vectorType(outputLanes)
+  const type = vectorType(outputVectorWidth)
   const weightSlices = allSlices.reserve(weight, slices)
   const biasSlices = bias && biasAccumulatorCount > 0 ? allSlices.reserve(bias, slices) : null
   /**
@@ -102,10 +109,10 @@ export function workgroupFilterGradient(
     repeatLines(Math.ceil(count / THREADS_PER_TEAM), (round) => {
       const first = round * THREADS_PER_TEAM
       const sumCount = Math.min(THREADS_PER_TEAM, count - first)
-      const exchangeSums = (t: number) => `workgroupBarrier();
-${repeatLines(Math.min(SUMS_PER_EXCHANGE, sumCount - t * SUMS_PER_EXCHANGE), (s) => `kept[${s}][part][team] = ${name}${first + t * SUMS_PER_EXCHANGE + s};`)}
+      const exchangeSums = (exchangeIndex: number) => `workgroupBarrier();
+${repeatLines(Math.min(SUMS_PER_EXCHANGE, sumCount - exchangeIndex * SUMS_PER_EXCHANGE), (s) => `kept[${s}][part][team] = ${name}${first + exchangeIndex * SUMS_PER_EXCHANGE + s};`)}
 workgroupBarrier();
-if (part / ${SUMS_PER_EXCHANGE} == ${t}) { total = ${Array.from({ length: THREADS_PER_TEAM }, (_, p) => `kept[part % ${SUMS_PER_EXCHANGE}][${p}][team]`).join(' + ')}; }`
+if (part / ${SUMS_PER_EXCHANGE} == ${exchangeIndex}) { total = ${Array.from({ length: THREADS_PER_TEAM }, (_, p) => `kept[part % ${SUMS_PER_EXCHANGE}][${p}][team]`).join(' + ')}; }`
       return `{
 var total = ${type}();
 ${repeatLines(Math.ceil(sumCount / SUMS_PER_EXCHANGE), exchangeSums)}
@@ -124,8 +131,8 @@ if (i < g.items && part < ${sumCount}) { ${store(`(part + ${first})`)} }
       offset: weightSlices.start,
       items: threads,
       ...(biasSlices && {
-        biases: biasSlices.start / outputLanes,
-        biasStride: biasSlices.stride / outputLanes,
+        biases: biasSlices.start / outputVectorWidth,
+        biasStride: biasSlices.stride / outputVectorWidth,
       }),
     },
     threads: Math.ceil(threads / TEAMS_PER_WORKGROUP) * LANES,
@@ -148,36 +155,35 @@ ${reduceOverTeam('bias', biasAccumulatorCount, (sumIndex) => `if (inBlock == 0 &
  * Returns what both kernels have in common.
  * @param threadsPerSlice number of threads that share the rows of a slice
  */
-function describeItems(
+function buildSharedKernelParts(
   { shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient'>,
   preferredTile: FilterTile,
   threadsPerSlice = 1,
 ) {
   const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } =
     shape
-  const inputWidth = chooseVectorWidth(channels)
-  const outputLanes = chooseVectorWidth(outChannels, weight.offset)
+  const inputVectorWidth = chooseVectorWidth(channels)
+  const outputVectorWidth = chooseVectorWidth(outChannels, weight.offset)
   const inBlockSize = findLargestDivisor(
     channels,
     kernel === 1 ? preferredTile.denseChannels : preferredTile.channels,
-    inputWidth,
+    inputVectorWidth,
   )
-  const outBlockSize = findLargestDivisor(outChannels, preferredTile.outChannels, outputLanes)
-  const outVectors = outBlockSize / outputLanes
+  const outBlockSize = findLargestDivisor(outChannels, preferredTile.outChannels, outputVectorWidth)
+  const outVectors = outBlockSize / outputVectorWidth
   const pixels = Math.min(preferredTile.pixels, outWidth)
-  const isRagged = outWidth % pixels !== 0
-  const columns = (pixels - 1) * stride + kernel
-  const needsGuard = (q: number) => isRagged || q < pad || q >= columns - pad
+  const hasPartialLastTile = outWidth % pixels !== 0
+  const inputColumnCount = (pixels - 1) * stride + kernel
+  const needsBoundsCheck = (inputColumn: number) =>
+    hasPartialLastTile || inputColumn < pad || inputColumn >= inputColumnCount - pad
 
-  const tiles = kernel * (channels / inBlockSize) * (outChannels / outBlockSize)
+  const itemsPerSlice = kernel * (channels / inBlockSize) * (outChannels / outBlockSize)
   const rows = batch * outHeight
-  const rowsPerSlice = Math.ceil(
-    rows /
-      Math.max(
-        1,
-        Math.min(Math.ceil(rows / threadsPerSlice), Math.floor(preferredTile.threads / tiles)),
-      ),
+  const maxSlices = Math.min(
+    Math.ceil(rows / threadsPerSlice),
+    Math.floor(preferredTile.threads / itemsPerSlice),
   )
+  const rowsPerSlice = Math.ceil(rows / Math.max(1, maxSlices))
   const slices = Math.ceil(rows / rowsPerSlice)
   const accumulatorCount = kernel * inBlockSize * outVectors
   const biasAccumulatorCount = threadsPerSlice > 1 && bias && canSumBias(shape) ? outVectors : 0
@@ -185,21 +191,21 @@ function describeItems(
     commonFields: {
       name: 'conv filter gradient',
       buffers: {
-        x: { memory: x, type: vectorType(inputWidth) },
-        dy: { memory: dy, type: vectorType(outputLanes) },
+        x: { memory: x, type: vectorType(inputVectorWidth) },
+        dy: { memory: dy, type: vectorType(outputVectorWidth) },
       },
       integers: { height, width, channels, outHeight, outWidth, outChannels, rows, rowsPerSlice },
       flops: countConvFlops(shape),
-      threads: tiles * slices,
+      threads: itemsPerSlice * slices,
       loops: [rowsPerSlice, outWidth / pixels],
     },
     slices,
-    outputLanes,
+    outputLanes: outputVectorWidth,
     accumulatorCount,
     biasAccumulatorCount,
     /** Returns where the sum with this number goes, relative to the thread's first one. */
     locateSum: (sum: string) =>
-      `(${sum} / ${outVectors * inBlockSize} * g.channels + ${sum} / ${outVectors} % ${inBlockSize}) * (g.outChannels / ${outputLanes}) + ${sum} % ${outVectors}`,
+      `(${sum} / ${outVectors * inBlockSize} * g.channels + ${sum} / ${outVectors} % ${inBlockSize}) * (g.outChannels / ${outputVectorWidth}) + ${sum} % ${outVectors}`,
     /** Sums every `step`-th row in the slice of item i, from `first` on. */
     accumulate: (first: string, step: number) => `
 let outBlocks = g.outChannels / ${outBlockSize};
@@ -208,9 +214,9 @@ let outBlock = i % outBlocks;
 let inBlock = (i / outBlocks) % inBlocks;
 let ky = (i / outBlocks / inBlocks) % ${kernel};
 let slice = i / outBlocks / inBlocks / ${kernel};
-let to = (g.offset + slice * g.size + (ky * ${kernel} * g.channels + inBlock * ${inBlockSize}) * g.outChannels) / ${outputLanes} + outBlock * ${outVectors};
-${repeatLines(accumulatorCount, (s) => `var sum${s} = ${vectorType(outputLanes)}();`)}
-${repeatLines(biasAccumulatorCount, (c) => `var bias${c} = ${vectorType(outputLanes)}();`)}
+let to = (g.offset + slice * g.size + (ky * ${kernel} * g.channels + inBlock * ${inBlockSize}) * g.outChannels) / ${outputVectorWidth} + outBlock * ${outVectors};
+${repeatLines(accumulatorCount, (s) => `var sum${s} = ${vectorType(outputVectorWidth)}();`)}
+${repeatLines(biasAccumulatorCount, (c) => `var bias${c} = ${vectorType(outputVectorWidth)}();`)}
 for (var r = slice * g.rowsPerSlice + ${first}; r < min((slice + 1) * g.rowsPerSlice, g.rows); r += ${step}) {
   let n = r / g.outHeight;
   let iy = (r % g.outHeight) * ${stride} + ky - ${pad};
@@ -218,20 +224,24 @@ for (var r = slice * g.rowsPerSlice + ${first}; r < min((slice + 1) * g.rowsPerS
   let line = (n * g.height + iy) * g.width;
   for (var ox = 0; ox < g.outWidth; ox += ${pixels}) {
     let left = ox * ${stride} - ${pad};
-${repeatLines(columns, (q) => {
-  const from = needsGuard(q) ? `clamp(left + ${q}, 0, g.width - 1)` : `(left + ${q})`
-  const factor = needsGuard(q) ? `select(0.0, 1.0, ${from} == left + ${q}) * ` : ''
+${repeatLines(inputColumnCount, (inputColumn) => {
+  const from = needsBoundsCheck(inputColumn)
+    ? `clamp(left + ${inputColumn}, 0, g.width - 1)`
+    : `(left + ${inputColumn})`
+  const factor = needsBoundsCheck(inputColumn)
+    ? `select(0.0, 1.0, ${from} == left + ${inputColumn}) * `
+    : ''
   return repeatLines(
-    inBlockSize / inputWidth,
+    inBlockSize / inputVectorWidth,
     (k) =>
-      `let x${q}_${k} = ${factor}load_x((line + ${from}) * (g.channels / ${inputWidth}) + inBlock * ${inBlockSize / inputWidth} + ${k});`,
+      `let x${inputColumn}_${k} = ${factor}load_x((line + ${from}) * (g.channels / ${inputVectorWidth}) + inBlock * ${inBlockSize / inputVectorWidth} + ${k});`,
   )
 })}
 ${repeatLines(pixels, (p) => {
-  const at = isRagged ? `min(ox + ${p}, g.outWidth - 1)` : `(ox + ${p})`
-  const factor = isRagged ? `select(0.0, 1.0, ox + ${p} < g.outWidth) * ` : ''
+  const at = hasPartialLastTile ? `min(ox + ${p}, g.outWidth - 1)` : `(ox + ${p})`
+  const factor = hasPartialLastTile ? `select(0.0, 1.0, ox + ${p} < g.outWidth) * ` : ''
   return `{
-${repeatLines(outVectors, (c) => `let d${c} = ${factor}load_dy((r * g.outWidth + ${at}) * (g.outChannels / ${outputLanes}) + outBlock * ${outVectors} + ${c});`)}
+${repeatLines(outVectors, (c) => `let d${c} = ${factor}load_dy((r * g.outWidth + ${at}) * (g.outChannels / ${outputVectorWidth}) + outBlock * ${outVectors} + ${c});`)}
 ${repeatLines(biasAccumulatorCount, (c) => `bias${c} = bias${c} + d${c};`)}
 ${repeatLines(accumulatorCount, (s) => {
   const [kx, k, c] = [
@@ -240,9 +250,9 @@ ${repeatLines(accumulatorCount, (s) => {
     s % outVectors,
   ]
   const value = selectComponent(
-    `x${p * stride + kx}_${Math.floor(k / inputWidth)}`,
-    inputWidth,
-    k % inputWidth,
+    `x${p * stride + kx}_${Math.floor(k / inputVectorWidth)}`,
+    inputVectorWidth,
+    k % inputVectorWidth,
   )
   return `sum${s} = sum${s} + ${value} * d${c};`
 })}
@@ -255,18 +265,18 @@ ${repeatLines(accumulatorCount, (s) => {
 
 /** Computes gradient[offset + j] = sum over slices of partial[slice * size + j]. */
 export function sumSlices(name: string, offset: number, size: number, slices: number): Kernel {
-  const width = chooseVectorWidth(offset, size)
+  const vectorWidth = chooseVectorWidth(offset, size)
   return {
     name,
     buffers: {
-      partial: { memory: 'partial', type: vectorType(width) },
-      gradient: { memory: 'gradient', type: vectorType(width), writes: true },
+      partial: { memory: 'partial', type: vectorType(vectorWidth) },
+      gradient: { memory: 'gradient', type: vectorType(vectorWidth), writes: true },
     },
-    integers: { offset: offset / width, slices },
-    threads: size / width,
+    integers: { offset: offset / vectorWidth, slices },
+    threads: size / vectorWidth,
     loops: [slices],
     body: `
-var sum = ${vectorType(width)}();
+var sum = ${vectorType(vectorWidth)}();
 for (var slice = 0; slice < g.slices; slice++) { sum = sum + load_partial(slice * g.threads + i); }
 store_gradient(g.offset + i, sum);`,
   }

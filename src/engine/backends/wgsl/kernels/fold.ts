@@ -17,7 +17,7 @@ const inputBuffers = {
 } as const
 const gradientBuffer = { memory: 'gradient', type: 'f32', writes: true } as const
 
-function listIntegers({ filter, shift, scale, bias, mean, variance }: Fold) {
+function buildUniformIntegers({ filter, shift, scale, bias, mean, variance }: Fold) {
   const rows = filter.size / scale.size
   const offsets = {
     weights: filter.offset,
@@ -44,7 +44,7 @@ let factor = load_parameters(g.scale + c) * inverse;`
 export const fold = (operation: Fold): Kernel => ({
   name: 'fold',
   buffers: { ...inputBuffers, folded: { memory: 'folded', type: 'f32', writes: true } },
-  integers: listIntegers(operation),
+  integers: buildUniformIntegers(operation),
   threads: operation.filter.size,
   body: `${channelPrologue(operation)}
 store_folded(g.weights + i, factor * load_parameters(g.weights + i));
@@ -52,7 +52,7 @@ if (i == c) { store_folded(g.bias + c, load_parameters(g.bias + c) - factor * me
 })
 
 export function foldGradient(operation: Fold): Kernel[] {
-  const integers = listIntegers(operation)
+  const integers = buildUniformIntegers(operation)
   const { chunks, channels } = integers
   return [
     {
@@ -100,14 +100,16 @@ ${operation.shift ? 'store_gradient(g.shift + c, factor * load_gradient(g.bias +
 export function fuseRelu(kernel: Kernel, operation: Operation): Kernel {
   const mask = operation.op === 'conv-input-gradient' && operation.mask
   if (!mask && !(operation.op === 'conv' && operation.relu)) return kernel
-  const [[name, result]] = Object.entries(kernel.buffers).filter(([, { writes }]) => writes)
-  const gatedResult = { [name]: { ...result, gate: mask ? 'load_mask(at)' : 'value' } }
+  const [[name, outputBuffer]] = Object.entries(kernel.buffers).filter(([, { writes }]) => writes)
+  // A buffer with a `gate` stores a value only where that WGSL expression is positive, and zero
+  // elsewhere.
+  const gatedOutput = { [name]: { ...outputBuffer, gate: mask ? 'load_mask(at)' : 'value' } }
   return {
     ...kernel,
     buffers: {
       ...kernel.buffers,
-      ...gatedResult,
-      ...(mask && { mask: { memory: mask, type: result.type } }),
+      ...gatedOutput,
+      ...(mask && { mask: { memory: mask, type: outputBuffer.type } }),
     },
   }
 }

@@ -18,8 +18,8 @@ export function layerNorm({
   y,
   statistics,
 }: OperationOf<'layer-norm'>): Kernel {
-  const width = chooseVectorWidth(columns, scale.offset, bias.offset)
-  const type = vectorType(width)
+  const vectorWidth = chooseVectorWidth(columns, scale.offset, bias.offset)
+  const type = vectorType(vectorWidth)
   return {
     name: 'layer norm',
     buffers: {
@@ -28,17 +28,21 @@ export function layerNorm({
       y: { memory: y, type, writes: true },
       statistics: { memory: statistics, type: 'f32', writes: true },
     },
-    integers: { columns: columns / width, scale: scale.offset / width, bias: bias.offset / width },
+    integers: {
+      columns: columns / vectorWidth,
+      scale: scale.offset / vectorWidth,
+      bias: bias.offset / vectorWidth,
+    },
     threads: rows,
-    loops: [columns / width],
+    loops: [columns / vectorWidth],
     body: `
 let row = i * g.columns;
 var sums = ${type}();
 for (var c = 0; c < g.columns; c++) { sums = sums + load_x(row + c); }
-let mean = ${sumComponents('sums', width)} / ${columns}.0;
+let mean = ${sumComponents('sums', vectorWidth)} / ${columns}.0;
 var squares = ${type}();
 for (var c = 0; c < g.columns; c++) { let d = load_x(row + c) - mean; squares = squares + d * d; }
-let inverse = 1.0 / sqrt(${sumComponents('squares', width)} / ${columns}.0 + ${epsilon});
+let inverse = 1.0 / sqrt(${sumComponents('squares', vectorWidth)} / ${columns}.0 + ${epsilon});
 store_statistics(i * 2, mean);
 store_statistics(i * 2 + 1, inverse);
 for (var c = 0; c < g.columns; c++) { store_y(row + c, (load_x(row + c) - mean) * inverse * load_parameters(g.scale + c) + load_parameters(g.bias + c)); }`,
@@ -54,8 +58,8 @@ export function layerNormGradient(
   rowsPerSlice: number,
 ): Kernel[] {
   const { rows, columns, scale, bias, x, statistics, dy, addend, dx } = operation
-  const width = chooseVectorWidth(columns, scale.offset, bias.offset)
-  const type = vectorType(width)
+  const vectorWidth = chooseVectorWidth(columns, scale.offset, bias.offset)
+  const type = vectorType(vectorWidth)
   const slices = Math.ceil(rows / rowsPerSlice)
   const kernels: Kernel[] = [
     {
@@ -68,9 +72,9 @@ export function layerNormGradient(
         ...(addend && { addend: { memory: addend, type } }),
         dx: { memory: dx, type, writes: true },
       },
-      integers: { columns: columns / width, scale: scale.offset / width },
+      integers: { columns: columns / vectorWidth, scale: scale.offset / vectorWidth },
       threads: rows,
-      loops: [columns / width],
+      loops: [columns / vectorWidth],
       body: `
 let row = i * g.columns;
 let mean = load_statistics(i * 2);
@@ -82,8 +86,8 @@ for (var c = 0; c < g.columns; c++) {
   sums = sums + d;
   products = products + d * (load_x(row + c) - mean);
 }
-let a = ${sumComponents('sums', width)} / ${columns}.0;
-let b = ${sumComponents('products', width)} * inverse * inverse / ${columns}.0;
+let a = ${sumComponents('sums', vectorWidth)} / ${columns}.0;
+let b = ${sumComponents('products', vectorWidth)} * inverse * inverse / ${columns}.0;
 for (var c = 0; c < g.columns; c++) { store_dx(row + c, inverse * (load_dy(row + c) * load_parameters(g.scale + c) - a - (load_x(row + c) - mean) * b)${addend ? ' + load_addend(row + c)' : ''}); }`,
     },
     {
@@ -94,8 +98,8 @@ for (var c = 0; c < g.columns; c++) { store_dx(row + c, inverse * (load_dy(row +
         statistics: { memory: statistics, type: 'f32' },
         partial: { memory: 'partial', type, writes: true },
       },
-      integers: { rows, rowsPerSlice, columns: columns / width },
-      threads: (slices * columns) / width,
+      integers: { rows, rowsPerSlice, columns: columns / vectorWidth },
+      threads: (slices * columns) / vectorWidth,
       loops: [Math.min(rows, rowsPerSlice)],
       partial: slices * 2 * columns,
       body: `
@@ -117,8 +121,8 @@ store_partial((slice * 2 + 1) * g.columns + c, products);`,
         partial: { memory: 'partial', type },
         gradient: { memory: 'gradient', type, writes: true },
       },
-      integers: { slices, scale: scale.offset / width, bias: bias.offset / width },
-      threads: columns / width,
+      integers: { slices, scale: scale.offset / vectorWidth, bias: bias.offset / vectorWidth },
+      threads: columns / vectorWidth,
       loops: [slices],
       body: `
 var sum = ${type}();
@@ -136,5 +140,5 @@ store_gradient(g.bias + i, sum);`,
 }
 
 /** Returns WGSL for the sum of a value's components. */
-const sumComponents = (value: string, width: 1 | 4) =>
-  width === 4 ? `(${value}.x + ${value}.y + ${value}.z + ${value}.w)` : value
+const sumComponents = (value: string, vectorWidth: 1 | 4) =>
+  vectorWidth === 4 ? `(${value}.x + ${value}.y + ${value}.z + ${value}.w)` : value

@@ -17,7 +17,7 @@ import {
   LOCATE_OUTPUT,
   loopOverInputs,
   loopOverOutputs,
-  pickSides,
+  pickImageSizes,
 } from './window.ts'
 
 /** Returns a kernel with a thread for each vector of `out`. `body` gets the type of vectors. */
@@ -36,7 +36,7 @@ function createPoolKernel(
       ...Object.fromEntries(Object.entries(inputs).map(([key, memory]) => [key, { memory, type }])),
       out: { memory: out, type, writes: true },
     },
-    integers: { ...pickSides(shape), channels: shape.channels / vectorWidth },
+    integers: { ...pickImageSizes(shape), channels: shape.channels / vectorWidth },
     threads: out.size / vectorWidth,
     body: body(type),
   }

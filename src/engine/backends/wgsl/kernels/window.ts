@@ -11,7 +11,7 @@ import { countTaps, type WindowShape } from '../../../plan/operations.ts'
  * The integers that the code below reads. Kernels add `channels`, the number of vectors that their
  * threads write for each pixel.
  */
-export const pickSides = ({ height, width, outHeight, outWidth }: WindowShape) => ({
+export const pickImageSizes = ({ height, width, outHeight, outWidth }: WindowShape) => ({
   height,
   width,
   outHeight,
@@ -29,8 +29,8 @@ let oy = i / g.channels / g.outWidth % g.outHeight;
 let n = i / g.channels / g.outWidth / g.outHeight;`
 
 /**
- * Runs `body` if tap number `tap` of the output (n, oy, ox) is inside the image, with the number of
- * that input as `pixel`.
+ * Returns WGSL that runs `body` if tap number `tap` of the output (n, oy, ox) is inside the image.
+ * `pixel` is then the index of the input pixel.
  */
 export function ifTapIsInside(
   { kernel, stride, pad, across = { kernel, stride, pad } }: WindowShape,

@@ -8,17 +8,21 @@ import { FLOATS, INTEGERS, type VectorShader, vectorShaders } from './shaders.ts
 /** The largest number of workgroups that WebGPU allows in one dimension. */
 const MAX_GRID_SIDE = 65_535
 /** The size of the uniform block, in 32-bit words. */
-const BLOCK_WORDS = INTEGERS.length + FLOATS.length
+const UNIFORM_BLOCK_WORDS = INTEGERS.length + FLOATS.length
 /** The largest number of positions with their values that one dispatch can upload. */
-export const MAX_UPLOADED_ENTRIES = (MAX_UPLOAD_BYTES - 4 * BLOCK_WORDS) / 8
+export const MAX_UPLOADED_ENTRIES = (MAX_UPLOAD_BYTES - 4 * UNIFORM_BLOCK_WORDS) / 8
 
-type Field = Exclude<
+type UniformField = Exclude<
   (typeof INTEGERS)[number] | (typeof FLOATS)[number],
   'threads' | 'words' | 'values'
 >
 
-/** The fields of the uniform block, and the data that the shader finds in `uploads`. */
-type ShaderArguments = Partial<Record<Field, number>> & {
+/**
+ * The fields of the uniform block, and the integers (`words`) and floats (`values`) that the shader
+ * finds in the buffer `uploads`. In the uniform block, `words` and `values` hold the offsets of
+ * these.
+ */
+type ShaderArguments = Partial<Record<UniformField, number>> & {
   words?: ArrayLike<number>
   values?: ArrayLike<number>
 }
@@ -40,10 +44,13 @@ export class VectorKernels {
 
   /** @throws LabError `backend` */
   static async compile(commands: Commands, pipelines: Pipelines): Promise<VectorKernels> {
-    const compiled = Object.entries(vectorShaders).map(async ([name, { code, buffers }]) => {
-      const writes = Array.from({ length: buffers }, (_, index) => index === 0)
-      return [name, await pipelines.getForShader({ name, code, writes, hasDynamicOffset: true })]
-    })
+    const compiled = Object.entries(vectorShaders).map(
+      async ([name, { code, buffers: bufferCount }]) => {
+        // Each shader writes only its first buffer.
+        const writes = Array.from({ length: bufferCount }, (_, index) => index === 0)
+        return [name, await pipelines.getForShader({ name, code, writes, hasDynamicOffset: true })]
+      },
+    )
     return new VectorKernels(commands, Object.fromEntries(await Promise.all(compiled)))
   }
 
@@ -51,11 +58,11 @@ export class VectorKernels {
    * Returns a buffer of at least this many words. All workers share it, so nothing may be awaited
    * between writing and reading it.
    */
-  getScratch(name: string, words: number): GPUBuffer {
+  getScratch(name: string, wordCount: number): GPUBuffer {
     const existing = this.scratchBuffers.get(name)
-    if (existing && existing.size >= words * 4) return existing
+    if (existing && existing.size >= wordCount * 4) return existing
     if (existing) this.commands.destroy(existing)
-    const buffer = this.commands.createBuffer(words * 4, undefined, name)
+    const buffer = this.commands.createBuffer(wordCount * 4, undefined, name)
     this.scratchBuffers.set(name, buffer)
     return buffer
   }
@@ -68,12 +75,12 @@ export class VectorKernels {
   ): void {
     // The uniform block, the words and the values must be in one upload, because a second upload
     // might end up in the next submission.
-    const valuesOffset = BLOCK_WORDS + words.length
+    const valuesOffset = UNIFORM_BLOCK_WORDS + words.length
     const { offset, bytes } = this.commands.reserveUpload(4 * (valuesOffset + values.length))
     const fields = {
       ...otherFields,
       threads,
-      words: offset / 4 + BLOCK_WORDS,
+      words: offset / 4 + UNIFORM_BLOCK_WORDS,
       values: offset / 4 + valuesOffset,
     }
     const asWords = new Uint32Array(bytes.buffer, bytes.byteOffset)
@@ -81,7 +88,7 @@ export class VectorKernels {
     for (const [index, name] of INTEGERS.entries()) asWords[index] = fields[name] ?? 0
     for (const [index, name] of FLOATS.entries())
       asFloats[INTEGERS.length + index] = fields[name] ?? 0
-    asWords.set(words, BLOCK_WORDS)
+    asWords.set(words, UNIFORM_BLOCK_WORDS)
     asFloats.set(values, valuesOffset)
     const workgroupCount = Math.ceil(threads / WORKGROUP_SIZE)
     const grid: [number, number] =
@@ -102,7 +109,7 @@ export class VectorKernels {
     }
     if (!node.group) {
       const resources = [
-        { buffer: this.commands.uploads, size: 4 * BLOCK_WORDS },
+        { buffer: this.commands.uploads, size: 4 * UNIFORM_BLOCK_WORDS },
         ...buffers.map((buffer) => ({ buffer })),
       ]
       node.group = this.commands.device.createBindGroup({

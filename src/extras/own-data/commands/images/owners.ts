@@ -5,10 +5,10 @@
 
 import { readTextFile } from '../../../../cli/system/read-files.ts'
 import {
-  foldName,
   formatNameList,
   LabError,
   TextError,
+  toComparableName,
   truncateText,
 } from '../../../../engine/index.ts'
 import { parseSmallTable, splitCellsRoughly } from '../../images/image-labels.ts'
@@ -26,8 +26,8 @@ export interface Owner {
 export function mergeSimilarOwners(owners: readonly Owner[]): { owners: Owner[]; notes: string[] } {
   const variantsByName = new Map<string, Owner[]>()
   for (const owner of owners)
-    variantsByName.set(foldName(owner.name), [
-      ...(variantsByName.get(foldName(owner.name)) ?? []),
+    variantsByName.set(toComparableName(owner.name), [
+      ...(variantsByName.get(toComparableName(owner.name)) ?? []),
       owner,
     ])
   const mergedOwners = [...variantsByName.values()].map((variants) => ({
@@ -94,7 +94,7 @@ function assignOwners(entries: OwnerEntry[], files: readonly string[], maxOwners
         `names ${truncateText(file)} in line ${line}, and there is no such image; one that is there: ${truncateText(files[0])}`,
       )
     const earlierOwner = ownerByPosition.get(position)
-    if (earlierOwner !== undefined && foldName(earlierOwner) !== foldName(owner))
+    if (earlierOwner !== undefined && toComparableName(earlierOwner) !== toComparableName(owner))
       throw new TextError(
         `names two owners of ${truncateText(file)}: ${truncateText(earlierOwner)}, and in line ${line} ${truncateText(owner)}`,
       )

@@ -3,7 +3,7 @@
  * the classes that the room already has.
  */
 
-import { foldName, LabError } from '../../../../engine/index.ts'
+import { LabError, toComparableName } from '../../../../engine/index.ts'
 import {
   describeNameClash,
   type FolderOfClasses,
@@ -51,7 +51,9 @@ export async function matchFolderClasses(
   if (foundClasses.classes.length === 0)
     return pictures.length > 0 ? teachTexts.noFolders : teachTexts.noPictures
   const classes = foundClasses.classes.map(({ name, folder, positions }) => ({
-    key: roomClasses.find((roomClass) => foldName(roomClass.name) === foldName(name))?.key ?? null,
+    key:
+      roomClasses.find((roomClass) => toComparableName(roomClass.name) === toComparableName(name))
+        ?.key ?? null,
     name,
     folder,
     pictures: positions.map((position) => pictures[position].bytes),

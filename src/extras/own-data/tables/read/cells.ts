@@ -4,7 +4,7 @@
  * known.
  */
 
-import { foldName, readNumber, toAsciiDigits } from '../../../../engine/index.ts'
+import { readNumber, toAsciiDigits, toComparableName } from '../../../../engine/index.ts'
 import { toNameKey } from '../table.ts'
 
 /** A cell of a file. Only Excel files have typed numbers and dates (`days` since 1970). */
@@ -233,7 +233,7 @@ const MONTHS = [
 
 /** Returns the month (1 to 12) whose name begins with this word, or 0. */
 const findMonth = (word: string) =>
-  MONTHS.findIndex((names) => names.some((name) => name.startsWith(foldName(word)))) + 1
+  MONTHS.findIndex((names) => names.some((name) => name.startsWith(toComparableName(word)))) + 1
 
 const DAY_MS = 86_400_000
 
