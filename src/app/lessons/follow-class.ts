@@ -41,11 +41,11 @@ function publishHostPosition(
   const { room, lesson, draft } = state
   if (!room.lesson || (lesson === previousState.lesson && draft === previousState.draft)) return
   if (!lesson) return publishLesson(null)
-  const trial = findChosenTrial(lesson, state)
+  const trialIndex = findChosenTrial(lesson, state)
   // If the host has edited the form so that it matches no trial, the published trial stays.
   const hostLesson = toShownLesson(
     lesson,
-    trial < 0 && lesson.step === room.lesson.step ? room.lesson.trial : trial,
+    trialIndex < 0 && lesson.step === room.lesson.step ? room.lesson.trial : trialIndex,
   )
   if (JSON.stringify(hostLesson) !== JSON.stringify(room.lesson)) publishLesson(hostLesson)
 }

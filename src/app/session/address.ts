@@ -78,8 +78,8 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
       pendingWrite = () => {
         const settings = { draft, simulated, lesson, screen }
         const { validFields, invalidFields } = separateInvalidFields(draft)
-        // Settings that the user has not chosen stay out of the URL, so that opening a copy of it
-        // just adds a worker to the room.
+        // Settings that the user has not chosen stay out of the URL, so that opening the URL in
+        // another tab just adds a worker to the room.
         const hasInitialSettings = isInitialDraft(draft) && simulated
         const userChoices = hasInitialSettings
           ? { draft: {}, simulated: false }

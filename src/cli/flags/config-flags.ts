@@ -112,8 +112,8 @@ export function addDefaultsFlag(command: Command): Command {
 const getFlagForPath = (path: string) => getFieldFlag({ path })
 
 /**
- * Prints the hyperparameters that the model's recipe has set, and the other defaults that have
- * changed since version 1.
+ * Prints the hyperparameters that the model's recipe (its preset) has set, and the other defaults
+ * that have changed since version 1.
  */
 export function printChangedDefaults(
   resolved: ResolvedSettings,
@@ -168,11 +168,12 @@ export async function planWithFlags<Plan extends { resolved: ResolvedSettings }>
   extraOptions: ResolveOptions,
   planRun: (choices: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan> {
-  const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
+  const settingsFromFile =
+    typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
   const draft = await readFileFlags(parseFlagsToDraft(flags))
   const options: ResolveOptions = {
     ...extraOptions,
-    file,
+    file: settingsFromFile,
     version: flags.defaults as number | undefined,
     frontEnd: 'flags',
     formatName: getFlagForPath,
@@ -277,7 +278,7 @@ async function readFileFlags(draft: Draft): Promise<Draft> {
     // an equals sign, which file names rarely have.
     if (typeof value !== 'string' || /[=←＝]/.test(value)) continue
     try {
-      draftWithContent[path] = await readTextFile(value, MAX_RULE_BYTES)
+      draftWithContent[path] = await readTextFile(value, MAX_RULE_FILE_BYTES)
     } catch (error) {
       if (!(error instanceof TextError)) throw error
       throw new ConfigError([
@@ -295,7 +296,7 @@ async function readFileFlags(draft: Draft): Promise<Draft> {
 }
 
 const RULE_PATH = 'algorithm.rule'
-const MAX_RULE_BYTES = 100_000
+const MAX_RULE_FILE_BYTES = 100_000
 
 /** Rewords an issue so that it names the flag instead of the setting's path. */
 function toFlagIssue({ field: path, message }: ConfigIssue): ConfigIssue {

@@ -16,7 +16,7 @@ const PASSWORD_LIFETIME_SECONDS = 24 * 60 * 60
  * Host names at which the relay cannot be reached: those that mean this computer itself, and IPv6
  * addresses.
  */
-const UNREACHABLE_HOST = /^(localhost|.*\.localhost|127(\.\d+){3}|\[.*\])$/
+const UNREACHABLE_HOST_REGEX = /^(localhost|.*\.localhost|127(\.\d+){3}|\[.*\])$/
 
 export interface RelayOptions {
   port: number
@@ -85,9 +85,9 @@ export function listRelayServers(
   labPort: number,
   nowMs = Date.now(),
 ): string[] {
-  const urlWithoutPort = `turn:${createRelayCredentials(secret, nowMs)}@${UNREACHABLE_HOST.test(page.hostname) ? addresses[0] : page.hostname}`
+  const urlWithoutPort = `turn:${createRelayCredentials(secret, nowMs)}@${UNREACHABLE_HOST_REGEX.test(page.hostname) ? addresses[0] : page.hostname}`
   // If the address has no port, and the lab does not listen on a default port, there is a reverse
-  // proxy in between. It does not forward TURN.
+  // proxy in between. The proxy does not forward TURN, so the relay's own port is used.
   const tcpPort = page.port || (labPort === 80 || labPort === 443 ? labPort : port)
   return [`${urlWithoutPort}:${port}`, `${urlWithoutPort}:${tcpPort}?transport=tcp`]
 }

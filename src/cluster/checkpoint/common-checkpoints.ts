@@ -29,6 +29,7 @@ export interface WorkerCheckpoint {
  */
 export type StoreCheckpointPart = (checkpoint: WorkerCheckpoint) => Promise<{ isWhole: boolean }>
 
+/** Lists the steps at which the states of all workers are stored. */
 export function listWholeSteps(parts: readonly CheckpointPart[], workerCount: number): number[] {
   const countParts = (step: number) => parts.filter((part) => part.step === step).length
   const steps = new Set(parts.map(({ step }) => step))
@@ -37,6 +38,7 @@ export function listWholeSteps(parts: readonly CheckpointPart[], workerCount: nu
 
 interface CheckpointedRun {
   config: RunConfig
+  /** The number of model parameters. */
   parameters: number
   /** Which browser each worker's tab is in; null for a worker without one. */
   browsers: readonly (string | null)[]

@@ -92,8 +92,16 @@ export class ZipWriter {
     const needsZip64 = start + size >= this.zip64Threshold || count >= MAX_IN_FIELD[2]
     if (!needsZip64) return [...directory, packDirectoryEnd({ count, size, start })]
     // The largest values refer a reader to the Zip64 record.
-    const seeZip64 = { count: MAX_IN_FIELD[2], size: MAX_IN_FIELD[4], start: MAX_IN_FIELD[4] }
-    return [...directory, ...packZip64End({ count, size, start }), packDirectoryEnd(seeZip64)]
+    const zip64Placeholder = {
+      count: MAX_IN_FIELD[2],
+      size: MAX_IN_FIELD[4],
+      start: MAX_IN_FIELD[4],
+    }
+    return [
+      ...directory,
+      ...packZip64End({ count, size, start }),
+      packDirectoryEnd(zip64Placeholder),
+    ]
   }
 
   /** Sections 4.3.12 and 4.5.3. */
@@ -241,17 +249,18 @@ export async function readZipDirectory(file: RangeReadable): Promise<Map<string,
 async function locateDirectory(file: RangeReadable): Promise<DirectoryLocation> {
   const tailStart = Math.max(0, file.size - DIRECTORY_END_BYTES - MAX_IN_FIELD[2])
   const tail = await readRange(file, tailStart, file.size)
-  let end = tail.byteLength - DIRECTORY_END_BYTES
-  while (end >= 0 && tail.getUint32(end, true) !== DIRECTORY_END_SIGNATURE) end--
-  if (end < 0) throw new RangeError('the end of the zip is missing')
-  const locator = end - ZIP64_LOCATOR_BYTES
-  if (locator < 0 || tail.getUint32(locator, true) !== ZIP64_LOCATOR_SIGNATURE)
+  let endRecordOffset = tail.byteLength - DIRECTORY_END_BYTES
+  while (endRecordOffset >= 0 && tail.getUint32(endRecordOffset, true) !== DIRECTORY_END_SIGNATURE)
+    endRecordOffset--
+  if (endRecordOffset < 0) throw new RangeError('the end of the zip is missing')
+  const locatorOffset = endRecordOffset - ZIP64_LOCATOR_BYTES
+  if (locatorOffset < 0 || tail.getUint32(locatorOffset, true) !== ZIP64_LOCATOR_SIGNATURE)
     return {
-      count: tail.getUint16(end + 10, true),
-      size: tail.getUint32(end + 12, true),
-      start: tail.getUint32(end + 16, true),
+      count: tail.getUint16(endRecordOffset + 10, true),
+      size: tail.getUint32(endRecordOffset + 12, true),
+      start: tail.getUint32(endRecordOffset + 16, true),
     }
-  const recordStart = Number(tail.getBigUint64(locator + 8, true))
+  const recordStart = Number(tail.getBigUint64(locatorOffset + 8, true))
   const record = await readRange(file, recordStart, recordStart + ZIP64_END_BYTES)
   if (record.getUint32(0, true) !== ZIP64_END_SIGNATURE)
     throw new RangeError('the directory of the zip is not where it should be')

@@ -52,8 +52,8 @@ export type ParsedRequest =
   | { kind: 'invalid' }
 
 /**
- * Reads the room's document with the fields of the core and of all extras. Each object is checked
- * only once.
+ * Reads the room's document (its replicated state) with the fields of the core and of all extras.
+ * Results are cached, so each object is validated only once.
  */
 export class RoomFields {
   readonly readAbout: (about: unknown) => About
@@ -79,8 +79,9 @@ export class RoomFields {
   }
 
   /**
-   * Limits what a stand-in may change. It is the host while the owner of a locked room is away, and
-   * may only keep the owner's run going: it can start no other run, and change nothing else.
+   * Limits what a stand-in may change. A stand-in (or interim host) is the tab that is host while
+   * the owner of a locked room is away. It may only keep the owner's run going: it can start no
+   * other run, and change nothing else.
    */
   restrictStandInPlan = (ownerPlan: unknown, standInPlan: unknown): RoomPlan => {
     const plan = this.readPlan({ phase: 'joined', plan: ownerPlan })

@@ -63,7 +63,7 @@ export async function withBackoff<Result>(
   options: BackoffOptions = {},
 ): Promise<Result> {
   let pausesMs = PAUSES_MS
-  for (let failures = 0; ; failures++) {
+  for (let failureCount = 0; ; failureCount++) {
     try {
       return await attempt()
     } catch (error) {
@@ -71,10 +71,13 @@ export async function withBackoff<Result>(
       const { madeProgress, retryAfterMs = 0 } = error.hints
       if (madeProgress) {
         pausesMs = PAUSES_AFTER_PROGRESS_MS
-        failures = 0
+        failureCount = 0
       }
-      if (failures === pausesMs.length) throw error
-      await pause(Math.max(pausesMs[failures], Math.min(retryAfterMs, MAX_RETRY_AFTER_MS)), options)
+      if (failureCount === pausesMs.length) throw error
+      await pause(
+        Math.max(pausesMs[failureCount], Math.min(retryAfterMs, MAX_RETRY_AFTER_MS)),
+        options,
+      )
     }
   }
 }
@@ -95,6 +98,7 @@ export function readRetryHints({
   status,
   headers,
 }: Pick<Response, 'status' | 'headers'>): RetryHints | null {
+  // 408 is Request Timeout, 429 is Too Many Requests, and those from 500 on are server errors.
   if (status !== 408 && status !== 429 && status < 500) return null
   // The header has either seconds or a date.
   const retryAfter = headers.get('Retry-After') ?? ''

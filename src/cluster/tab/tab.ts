@@ -52,7 +52,9 @@ export class Tab {
   readonly coordinator: RunCoordinator
   /** Control bytes that this tab had sent when the run began. */
   private controlBytesAtStart = 0
-  /** As last reported by the training worker. */
+  /**
+   * The links to tabs of this browser that bypass WebRTC, as last reported by the training thread.
+   */
   directLinks: DirectLink[] = []
   private lastTickMs = 0
   private shard: Examples | undefined
@@ -142,17 +144,17 @@ export class Tab {
 
   links(): TabLink[] {
     return this.room.listLinks().map(({ peer, counts }) => {
-      const direct = this.directLinks.find((link) => link.peer === peer)
-      if (!direct) return { peer, counts, isInSameBrowser: false }
-      addBytes(counts.sent, direct.counts.sent)
-      addBytes(counts.received, direct.counts.received)
-      addPayload(counts.sentByKind, direct.counts.sentByKind)
-      addPayload(counts.receivedByKind, direct.counts.receivedByKind)
-      return { peer, counts, isInSameBrowser: direct.isInCurrentRun }
+      const directLink = this.directLinks.find((link) => link.peer === peer)
+      if (!directLink) return { peer, counts, isInSameBrowser: false }
+      addBytes(counts.sent, directLink.counts.sent)
+      addBytes(counts.received, directLink.counts.received)
+      addPayload(counts.sentByKind, directLink.counts.sentByKind)
+      addPayload(counts.receivedByKind, directLink.counts.receivedByKind)
+      return { peer, counts, isInSameBrowser: directLink.isInCurrentRun }
     })
   }
 
-  /** Handles all events of the training worker except those for the screen. */
+  /** Handles all events of the training thread except those for the screen. */
   onWorkerEvent(event: Exclude<WorkerEvent, { type: 'insight' | 'cores' }>): void {
     switch (event.type) {
       case 'frame':

@@ -142,8 +142,8 @@ function createThreadFunctions(dataAccess: DataAccess, selectorOptions?: Selecto
     },
 
     /**
-     * Like `save` of a simulation, but for one worker at a time. Null if there are no more, or the
-     * run is over.
+     * Returns the state of one worker for each call; 'first' begins a new save. Null if there are
+     * no more workers, or the run is over.
      */
     async save(position: 'first' | 'next') {
       if (position === 'first') savedStates = simulation.save()
@@ -160,8 +160,8 @@ function createThreadFunctions(dataAccess: DataAccess, selectorOptions?: Selecto
 
 /**
  * Returns the handlers that forward a simulation's reports to the listener. The listener has a
- * message channel of its own, so a function must await `flush` before it returns, or its result
- * could overtake the last reports.
+ * message channel of its own, so an exposed function must await `flush` before it returns, or its
+ * result could overtake the last reports.
  */
 function createReporter(listener: Remote<ThreadListener>) {
   let batch: MetricEvent[] = []

@@ -33,7 +33,7 @@ const payloadByKindSchema = z.object(
 export type PayloadByKind = z.output<typeof payloadByKindSchema>
 
 // Fields with a default are missing in files that the first releases have written. Fields that are
-// not known here are ignored: newer ones write more.
+// not known here are ignored, because newer releases write more.
 
 /**
  * Which copy of a published data set a worker has read. Copies whose training examples are in
@@ -76,7 +76,9 @@ export const stepEvent = z.object({
    * evaluations; null before any wait
    */
   waitedForMs: numberOrNull.default(null),
-  /** bytes that this worker has sent so far */
+  /**
+   * bytes that this worker has sent so far: of vectors (payload), and of their headers (framing)
+   */
   payloadBytes: count,
   framingBytes: count,
   /** the kinds add up to `payloadBytes` */
@@ -122,10 +124,7 @@ export const evaluationEvent = z.object({
    */
   drift: numberOrNull.default(null),
   /**
-   * ||mean_i r_i|| / sqrt(mean_i ||r_i||^2), where r is the vector whose sum over the workers gradient tracking keeps at zero (tracker minus
-   * last gradient). It is 0 except for rounding as long as the mean of the trackers equals that of
-   * the gradients. Null for algorithms without trackers, and if the averaged model was not
-   * evaluated.
+   * ||mean_i r_i|| / sqrt(mean_i ||r_i||^2), where r is the vector whose sum over the workers gradient tracking keeps at zero (tracker minus last gradient). It is 0 except for rounding as long as the mean of the trackers equals that of the gradients. Null for algorithms without trackers, and if the averaged model was not evaluated.
    */
   trackerError: numberOrNull.default(null),
   /**
@@ -215,7 +214,9 @@ const viewEvent = z.object({
   type: z.literal('view'),
   rank: count,
   step: count,
+  /** the number of the new roster */
   view: count,
+  /** how many workers it has */
   members: count,
   message: shortText,
 })

@@ -1,7 +1,7 @@
 import cos from '@stdlib/math-base-special-cos'
 import type { RunConfig } from '../settings/fields/index.ts'
 
-const TRIANGLE_PEAK_AT = 0.23
+const TRIANGLE_PEAK_PROGRESS = 0.23
 
 /**
  * Returns the learning rate of a gradient step (0-based). Warm-up rises linearly with each step.
@@ -15,16 +15,16 @@ export function computeLearningRate(
   step: number,
   batchesPerEpoch: number,
 ): number {
-  const epochs = Math.ceil(config.steps / batchesPerEpoch)
+  const epochCount = Math.ceil(config.steps / batchesPerEpoch)
   const changesEveryStep = config.schedule === 'triangle' || config.schedule === 'linear'
   const progress = changesEveryStep
     ? step / config.steps
-    : Math.floor(step / batchesPerEpoch) / epochs
-  const warmup = Math.min(
+    : Math.floor(step / batchesPerEpoch) / epochCount
+  const warmupFactor = Math.min(
     1,
     (step + 1) / Math.max(config.warmupSteps, config.warmupEpochs * batchesPerEpoch),
   )
-  return config.learningRate * warmup * computeScheduleFactor(config.schedule, progress)
+  return config.learningRate * warmupFactor * computeScheduleFactor(config.schedule, progress)
 }
 
 /**
@@ -32,9 +32,9 @@ export function computeLearningRate(
  * 2404.00498.
  */
 const computeTriangleFactor = (progress: number): number =>
-  progress < TRIANGLE_PEAK_AT
-    ? 0.2 + (0.8 * progress) / TRIANGLE_PEAK_AT
-    : 1 - (0.93 * (progress - TRIANGLE_PEAK_AT)) / (1 - TRIANGLE_PEAK_AT)
+  progress < TRIANGLE_PEAK_PROGRESS
+    ? 0.2 + (0.8 * progress) / TRIANGLE_PEAK_PROGRESS
+    : 1 - (0.93 * (progress - TRIANGLE_PEAK_PROGRESS)) / (1 - TRIANGLE_PEAK_PROGRESS)
 
 function computeScheduleFactor(schedule: RunConfig['schedule'], progress: number): number {
   switch (schedule) {

@@ -205,9 +205,9 @@ export class StepContexts {
     const mean = await rounds.run(step, () =>
       options.communicator.averageMessage(kind, message, { ...averaging, of: ranks }),
     )
-    const uploaded = includesSelf ? countScalars(message) : 0
-    const downloaded = options.denseDown ? message.size : countScalars(mean)
-    counters.countServerScalars(uploaded, downloaded)
+    const uploadedScalarCount = includesSelf ? countScalars(message) : 0
+    const downloadedScalarCount = options.denseDown ? message.size : countScalars(mean)
+    counters.countServerScalars(uploadedScalarCount, downloadedScalarCount)
     return mean
   }
 
@@ -237,8 +237,8 @@ export class StepContexts {
    * Counts what a parameter server would receive and send, which is how papers state their cost.
    */
   private countServerTraffic(vectors: ExchangedVectors, { includesSelf }: Contributors): void {
-    const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
-    this.parts.counters.countServerScalars(includesSelf ? scalars : 0, scalars)
+    const scalarCount = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
+    this.parts.counters.countServerScalars(includesSelf ? scalarCount : 0, scalarCount)
   }
 
   /**

@@ -20,7 +20,7 @@ import { type FieldSpec, fieldByPath } from './fields.ts'
  * Matches zod's own messages, which can be replaced by the range of the field. Other messages say
  * more than that.
  */
-const ZOD_RANGE_MESSAGE = /^got .*; (Too small|Too big|Invalid)/s
+const ZOD_RANGE_MESSAGE_PATTERN = /^got .*; (Too small|Too big|Invalid)/s
 
 /**
  * Rewords the resolver's message for the form, links and flags: it says which value was given, and
@@ -28,15 +28,15 @@ const ZOD_RANGE_MESSAGE = /^got .*; (Too small|Too big|Invalid)/s
  */
 export function formatFieldIssue(path: string, message: string): string {
   const field = fieldByPath.get(path)
-  const value = WRONG_VALUE_PATTERN.exec(message)?.[1]
-  if (!field || value === undefined || !ZOD_RANGE_MESSAGE.test(message)) return message
+  const valueJson = WRONG_VALUE_PATTERN.exec(message)?.[1]
+  if (!field || valueJson === undefined || !ZOD_RANGE_MESSAGE_PATTERN.test(message)) return message
   // A text is wrong for its length or its content, which only the message knows.
-  if ((field.kind === 'text' || field.kind === 'lines') && value.startsWith('"')) return message
+  if ((field.kind === 'text' || field.kind === 'lines') && valueJson.startsWith('"')) return message
   const note =
-    field.kind === 'number' && value.startsWith('"')
-      ? readNumber(JSON.parse(value), field).note
+    field.kind === 'number' && valueJson.startsWith('"')
+      ? readNumber(JSON.parse(valueJson), field).note
       : null
-  return `got ${value === '""' ? 'nothing' : value}; ${note ?? `allowed: ${describeAllowedValues(field)}`}`
+  return `got ${valueJson === '""' ? 'nothing' : valueJson}; ${note ?? `allowed: ${describeAllowedValues(field)}`}`
 }
 
 /**

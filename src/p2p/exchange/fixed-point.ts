@@ -1,7 +1,7 @@
 /*
  * Values in fixed point, round(2^32 v), whose sum is bitwise equal in any order. Sums are modulo
- * 2^64, in two halves of 32 bits, of which the lower one comes first. Rounding changes a value by
- * at most 2^-33.
+ * 2^64. Each value is stored as two *words* of 32 bits, of which the lower one comes first.
+ * Rounding changes a value by at most 2^-33.
  */
 
 import type { FrameArray } from '../wire/frame.ts'

@@ -32,7 +32,7 @@ export interface LinksOptions extends Pick<SessionHandlers, 'admit' | 'onData'> 
    * may arrive at once. Further channels are refused, and their tabs try again.
    */
   maxOpening: number
-  /** Number of channels that this page opens at a time. */
+  /** Number of channels that this page dials at a time. */
   maxDialing: number
   onSignalingState(state: SignalingState): void
   /** Called when a channel is open and the other side has proved who it is. */
@@ -243,6 +243,7 @@ export class Links {
     this.openingSessions.delete(session)
     const wasOpen = this.sessions.get(peer) === session
     if (wasOpen) this.sessions.delete(peer)
+    // Another channel to this peer is open, so no retry is needed.
     else if (this.sessions.has(peer)) return onChannelLost(session, reason)
     const previousWaitS = wasOpen ? undefined : this.retries.get(peer)?.waitS
     const waitS = previousWaitS ? Math.min(MAX_RETRY_S, 2 * previousWaitS) : FIRST_RETRY_S

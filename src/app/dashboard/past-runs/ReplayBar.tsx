@@ -68,6 +68,7 @@ function ExampleBar({ replay: { isPlaying, speed } }: { replay: Replay }) {
 
 function StoredRunBar({ replay }: { replay: Replay }) {
   const { storedRun, isPlaying, speed } = replay
+  const { end: finalPhase } = storedRun
   const name = useStoredRuns(
     ({ runs }) => runs?.find(({ id }) => id === storedRun.id)?.name ?? storedRun.name,
   )
@@ -78,7 +79,7 @@ function StoredRunBar({ replay }: { replay: Replay }) {
         <span className="tag">{pastRunTexts.replay.title}</span>
         <strong dir="auto">{name}</strong>
         <span className="dim">
-          {headerTexts.runPhase[storedRun.end].toLowerCase()} {formatDateTime(storedRun.endedAtMs)}
+          {headerTexts.runPhase[finalPhase].toLowerCase()} {formatDateTime(storedRun.endedAtMs)}
           {storedRun.message && `: ${storedRun.message}`}
         </span>
       </p>

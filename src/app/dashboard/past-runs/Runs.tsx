@@ -37,7 +37,8 @@ export function Runs({ onOpen }: OpenFileProps) {
   const storageError = useStoredRuns((state) => state.refusal)
   const [listedCount, setListedCount] = useState(PAGE_SIZE)
   const listedRuns = useMemo(() => runs?.slice(0, listedCount) ?? [], [runs, listedCount])
-  const differences = useMemo(
+  // For each run, the settings in which it differs from the others, such as "GT-DSUM, Seed 43".
+  const distinguishingTexts = useMemo(
     () => nameByDifferences(listedRuns.map(({ config }) => config)),
     [listedRuns],
   )
@@ -84,7 +85,7 @@ export function Runs({ onOpen }: OpenFileProps) {
                   }}
                   wrapError={wrapInRow}
                 >
-                  <RunRow run={run} difference={differences[i]} />
+                  <RunRow run={run} difference={distinguishingTexts[i]} />
                 </SectionBoundary>
               ))}
             </tbody>

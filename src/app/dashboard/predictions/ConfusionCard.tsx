@@ -36,8 +36,8 @@ interface Props {
 export function ConfusionCard({ predictions, classes, name, isOnlyModel }: Props) {
   const [shownModel, setShownModel] = useState<'worker' | 'averaged'>('worker')
   const showsAveraged = shownModel === 'averaged' && !isOnlyModel
-  const counts = (showsAveraged && predictions.averagedConfusion) || predictions.confusion
-  const confusion = useMemo(() => new Confusion(counts), [counts])
+  const confusionCounts = (showsAveraged && predictions.averagedConfusion) || predictions.confusion
+  const confusion = useMemo(() => new Confusion(confusionCounts), [confusionCounts])
   const [selection, setSelection] = useState<[actual: number, predicted: number] | null>(null)
   const isSelectionValid = selection?.every((label) => label < confusion.classCount)
   const cell = selection && isSelectionValid ? confusion.at(...selection) : null
@@ -118,10 +118,10 @@ function ConfusionMap({ confusion, cell, onCell }: ConfusionViewProps) {
     clientY,
   }: PointerEvent<SVGSVGElement>) => {
     const bounds = currentTarget.getBoundingClientRect()
-    const toLabel = (offsetPx: number, sizePx: number) =>
+    const toClassIndex = (offsetPx: number, sizePx: number) =>
       Math.min(classCount - 1, Math.max(0, Math.floor((offsetPx / sizePx) * classCount)))
-    const actual = toLabel(clientY - bounds.top, bounds.height)
-    const predicted = toLabel(clientX - bounds.left, bounds.width)
+    const actual = toClassIndex(clientY - bounds.top, bounds.height)
+    const predicted = toClassIndex(clientX - bounds.left, bounds.width)
     onCell(confusion.at(actual, predicted))
   }
   return (

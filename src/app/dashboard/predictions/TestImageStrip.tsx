@@ -17,7 +17,9 @@ interface Props {
   images: Examples
   shape: ImageShape
   predictions: JointPredictions | undefined
+  /** the names of the classes */
   classes: string[]
+  /** the rank and the name of the worker */
   rank: number
   name: string
   /** there is no averaged model to compare with */
@@ -76,6 +78,7 @@ interface PredictionProps {
   modelName: string
   predictions: Predictions
   imageIndex: number
+  /** the index of the image's true class */
   actual: number
   classes: string[]
 }
@@ -91,14 +94,14 @@ function Prediction({
   actual,
   classes,
 }: PredictionProps) {
-  const predicted = predictions.classes[imageIndex]
-  const isCorrect = predicted === actual
+  const predictedClassIndex = predictions.classes[imageIndex]
+  const isCorrect = predictedClassIndex === actual
   const confidence = formatPercent(predictions.probabilities[imageIndex])
   return (
     <div
       className="verdict"
       data-right={isCorrect}
-      title={texts.prediction(modelName, classes[predicted], confidence, isCorrect)}
+      title={texts.prediction(modelName, classes[predictedClassIndex], confidence, isCorrect)}
     >
       <span className="visually-hidden">{modelName}:</span>
       <span className="who" aria-hidden="true">
@@ -108,7 +111,7 @@ function Prediction({
         {isCorrect ? '✓' : '✗'}
       </span>
       <span className="said">
-        <ClassName name={classes[predicted]} />
+        <ClassName name={classes[predictedClassIndex]} />
       </span>
       <span className="visually-hidden">{isCorrect ? texts.right : texts.wrong}</span>
       <span className="bar" aria-hidden="true">

@@ -32,7 +32,7 @@ export function RunProgress() {
   )
   const isExample = useLab(({ replay }) => replay?.isExample)
   // The share of an imported model's weights that the slowest tab has received.
-  const receivedFraction = useLab(({ room }) =>
+  const receivedWeightsFraction = useLab(({ room }) =>
     Math.min(
       1,
       ...room.tabs.map(({ preparing }) =>
@@ -58,16 +58,16 @@ export function RunProgress() {
   const roundFraction = clientProgress?.roundFraction ?? 0
   const trainedFraction = (step + roundFraction) / steps
   const weightsProgress =
-    receivedFraction < 1 ? { stage: 'weights', fraction: receivedFraction } : null
+    receivedWeightsFraction < 1 ? { stage: 'weights', fraction: receivedWeightsFraction } : null
   const preparation = run.simulation ? run.simulation.preparing : weightsProgress
   const currentPreparation = run.phase === 'preparing' ? preparation : null
-  const facts = currentPreparation
+  const statusTexts = currentPreparation
     ? [
         `${getStageLabel(currentPreparation.stage)} ${Math.floor(100 * currentPreparation.fraction)} %`,
       ]
     : [`${formatCount(step)} of ${formatStepCount(run.config, steps)}`]
   if (clientProgress)
-    facts.push(
+    statusTexts.push(
       headerTexts.clients(
         formatCount(clientProgress.trainedCount),
         formatCount(clientProgress.totalCount),
@@ -75,24 +75,25 @@ export function RunProgress() {
       ),
     )
   if (finalEvaluation && finalAccuracy !== null)
-    facts.push(headerTexts.finalAccuracy(formatPercent(finalAccuracy)))
-  if (metrics.seconds > 0 && staleSeconds === null) facts.push(formatDuration(metrics.seconds))
+    statusTexts.push(headerTexts.finalAccuracy(formatPercent(finalAccuracy)))
+  if (metrics.seconds > 0 && staleSeconds === null)
+    statusTexts.push(formatDuration(metrics.seconds))
   if (remainingSeconds !== null && staleSeconds === null)
-    facts.push(runTexts.length.left(remainingSeconds))
-  if (run.simulation) facts.push(pageTexts.simulated)
+    statusTexts.push(runTexts.length.left(remainingSeconds))
+  if (run.simulation) statusTexts.push(pageTexts.simulated)
   return (
     <div className="progress" data-phase={run.phase}>
       <div className="progress-text">
         <span className="phase" data-phase={staleSeconds === null ? run.phase : 'stale'}>
           {staleSeconds === null ? phaseText : `No news for ${staleSeconds} s`}
         </span>
-        <span className="number">{facts.join(' · ')}</span>
+        <span className="number">{statusTexts.join(' · ')}</span>
       </div>
       <Progress
         size={5}
         value={100 * (currentPreparation?.fraction ?? finalEvaluation?.fraction ?? trainedFraction)}
         color={currentPreparation ? 'gray' : chooseBarColor(run)}
-        aria-label={facts.join(', ')}
+        aria-label={statusTexts.join(', ')}
       />
       <PhoneNote />
     </div>

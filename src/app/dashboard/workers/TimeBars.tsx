@@ -46,6 +46,8 @@ export function TimeBars() {
   const { metrics } = useLiveMetrics()
   const rows = run ? listTimeRows(run, metrics) : []
   const longestMs = Math.max(...rows.map(({ times }) => times.totalMs))
+  // Only old recordings have the part 'exchange', which is the total of encoding, sending and
+  // waiting.
   const shownParts = timeParts.filter(
     (part) => part !== 'exchange' || rows.some(({ times }) => times.parts.exchange > 0),
   )
@@ -183,11 +185,11 @@ function BottleneckNote() {
   const { metrics } = useLiveMetrics()
   const [text, setText] = useState('')
   const completedSteps = Math.min(...metrics.listWorkers().map(({ step }) => step))
-  const doublings =
+  const stepDoublingCount =
     completedSteps < MIN_STEPS_FOR_ESTIMATE ? 0 : Math.floor(Math.log2(completedSteps))
   // biome-ignore lint/correctness/useExhaustiveDependencies: the bottleneck is not updated at every step
   useEffect(() => {
-    if (!run || doublings === 0) return
+    if (!run || stepDoublingCount === 0) return
     const abortController = new AbortController()
     const getWorkerName = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
     runInThread((jobs) => jobs.findLimit(measurePace(run, metrics)), abortController.signal).then(
@@ -195,8 +197,8 @@ function BottleneckNote() {
       () => setText(''),
     )
     return () => abortController.abort()
-  }, [run?.id, metrics, doublings])
-  return doublings > 0 && text && <p className="small">{text}</p>
+  }, [run?.id, metrics, stepDoublingCount])
+  return stepDoublingCount > 0 && text && <p className="small">{text}</p>
 }
 
 /** Collects the measured times from which the bottleneck is found. */

@@ -25,23 +25,23 @@ export function parseLessonPosition(
 }
 
 export function writeLessonPosition(
-  { lesson, step, code }: LessonPosition,
+  { lesson, step, code: encodedLesson }: LessonPosition,
   query: URLSearchParams,
   fragment: URLSearchParams,
 ): void {
-  if (code === null) query.set('lesson', lesson.id)
-  else fragment.set('lesson', code)
+  if (encodedLesson === null) query.set('lesson', lesson.id)
+  else fragment.set('lesson', encodedLesson)
   query.set('step', String(step + 1))
 }
 
 function findLinkedLesson(
   id: string | null,
-  code: string | null,
+  encodedLesson: string | null,
   problems: ConfigIssue[],
 ): Omit<LessonPosition, 'step'> | null {
-  if (code !== null) {
+  if (encodedLesson !== null) {
     try {
-      return { lesson: decodeLesson(code), code }
+      return { lesson: decodeLesson(encodedLesson), code: encodedLesson }
     } catch (error) {
       if (!(error instanceof LessonError)) throw error
       problems.push(...error.issues)
@@ -50,7 +50,7 @@ function findLinkedLesson(
   }
   if (id === null) return null
   const lesson = findLesson(id)
-  if (lesson) return { lesson, code }
+  if (lesson) return { lesson, code: encodedLesson }
   const ids = listLessons().map((libraryLesson) => libraryLesson.id)
   problems.push({
     field: 'lesson',

@@ -51,16 +51,16 @@ export const canLeadLesson = ({ room }: Pick<LabState, 'room'>): boolean =>
 
 /**
  * Returns what the host tells the other tabs about its position in a lesson.
- * @param trial the index of the chosen trial, or -1 if the form matches none
+ * @param trialIndex the index of the chosen trial, or -1 if the form matches none
  */
 export const toShownLesson = (
   { lesson, step, code }: LessonPosition,
-  trial: number,
+  trialIndex: number,
 ): ShownLesson => ({
   id: lesson.id,
   code,
   step,
-  trial: Math.max(0, trial),
+  trial: Math.max(0, trialIndex),
 })
 
 /**

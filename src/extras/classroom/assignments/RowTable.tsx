@@ -26,7 +26,7 @@ interface Props {
 }
 
 export function RowTable({ position, rows, results }: Props) {
-  const settings = listVaryingSettings(rows)
+  const varyingSettings = listVaryingSettings(rows)
   return (
     <Card
       title={texts.title}
@@ -43,7 +43,7 @@ export function RowTable({ position, rows, results }: Props) {
             texts.accuracy,
             getSentBytesHeading(rows),
             texts.time,
-            ...settings.map(({ label }) => label),
+            ...varyingSettings.map(({ label }) => label),
           ]}
         >
           {rows.map((row, i) => (
@@ -52,7 +52,7 @@ export function RowTable({ position, rows, results }: Props) {
                 <bdi>{row.label}</bdi>
               </th>
               <ResultCells row={row} results={results} />
-              {settings.map(({ label, values }) => (
+              {varyingSettings.map(({ label, values }) => (
                 <td key={label} className="setting">
                   {values[i] ?? '–'}
                 </td>
@@ -96,7 +96,7 @@ interface StateProps {
 /** Whether a row has been run, how far its run is, or a button that runs it. */
 export function RowState({ row, results, buttonText, label }: StateProps) {
   const actions = useActions()
-  const isBusy = useLab(({ run }) => isActive(run))
+  const isRunActive = useLab(({ run }) => isActive(run))
   // While the tabs of the room share the rows, each one announces the index of the row that it
   // trains.
   const trainingTabName = useLab(({ room }) =>
@@ -117,8 +117,8 @@ export function RowState({ row, results, buttonText, label }: StateProps) {
       size="compact-xs"
       variant="default"
       aria-label={label}
-      title={isBusy ? texts.busy : undefined}
-      disabled={isBusy}
+      title={isRunActive ? texts.busy : undefined}
+      disabled={isRunActive}
       onClick={() =>
         void runRow(row, actions).catch(logIgnored('run', 'running a row of an assignment'))
       }
@@ -158,18 +158,18 @@ function RunMissingButtons({ position, rows, results }: Props) {
   const actions = useActions()
   const tabCount = useLab(({ room }) => room.tabs.length)
   const canLead = useLab(canLeadLesson)
-  const isBusy = useLab(({ run }) => isActive(run))
-  const isUnderWay = useRowQueue(({ assignmentId }) => assignmentId !== null)
+  const isRunActive = useLab(({ run }) => isActive(run))
+  const isQueueRunning = useRowQueue(({ assignmentId }) => assignmentId !== null)
   const missingCount = rows.filter(({ key }) => !results.has(key)).length
-  if (missingCount === 0 && !isUnderWay) return null
+  if (missingCount === 0 && !isQueueRunning) return null
   return (
     <Group gap={6}>
-      {canLead && missingCount > 1 && !isUnderWay && (
+      {canLead && missingCount > 1 && !isQueueRunning && (
         <Button
           size="compact-sm"
           variant="light"
           title={texts.shareHint}
-          disabled={isBusy}
+          disabled={isRunActive}
           onClick={() => {
             // The room's plan (the state that the host shares with all tabs) is cleared first,
             // because a former host may have left while it was still sharing rows.
@@ -184,12 +184,12 @@ function RunMissingButtons({ position, rows, results }: Props) {
       <Button
         ref={moveFocusToTableOnUnmount}
         size="compact-sm"
-        variant={isUnderWay ? 'default' : 'filled'}
-        leftSection={isUnderWay ? <SquareIcon size={12} /> : <PlayIcon size={12} />}
-        disabled={isBusy && !isUnderWay}
-        onClick={() => (isUnderWay ? stopRows(actions) : void runMissingRows(lesson, actions))}
+        variant={isQueueRunning ? 'default' : 'filled'}
+        leftSection={isQueueRunning ? <SquareIcon size={12} /> : <PlayIcon size={12} />}
+        disabled={isRunActive && !isQueueRunning}
+        onClick={() => (isQueueRunning ? stopRows(actions) : void runMissingRows(lesson, actions))}
       >
-        {isUnderWay ? texts.stop : texts.runMissing(missingCount, rows.length)}
+        {isQueueRunning ? texts.stop : texts.runMissing(missingCount, rows.length)}
       </Button>
     </Group>
   )

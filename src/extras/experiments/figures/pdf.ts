@@ -7,15 +7,15 @@ import { FIRST_CHARACTER_CODE, GLYPH_WIDTHS, measureText, toPrintableText } from
  * inside. A PDF is a list of numbered objects, then a table with their places in the file.
  */
 
-const FONT = 'KaTeX_SansSerif-Regular'
+const FONT_NAME = 'KaTeX_SansSerif-Regular'
 /** The font's bounding box and metrics, as in its file, in thousandths of its size. */
 const FONT_METRICS =
   '/FontBBox [-59 -250 999 750] /ItalicAngle 0 /Ascent 750 /Descent -250 /CapHeight 694 /StemV 80'
 
-/** @param font the file of the font */
+/** @param fontFile the file of the font */
 export function renderPdf(
   { title, width, height, shapes }: Drawing,
-  font: Uint8Array,
+  fontFile: Uint8Array,
 ): Uint8Array<ArrayBuffer> {
   const opacities = [...new Set(shapes.map(getOpacity))]
   const graphicsStates = opacities.map((opacity, i) => `/G${i} << /ca ${opacity} >>`).join(' ')
@@ -31,15 +31,20 @@ export function renderPdf(
     '<< /Type /Pages /Kids [3 0 R] /Count 1 >>',
     `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 ${width} ${height}] /Contents 4 0 R /Resources << /Font << /F 5 0 R >> /ExtGState << ${graphicsStates} >> >> >>`,
     buildStream(strToU8(content.join('\n'))),
-    `<< /Type /Font /Subtype /TrueType /BaseFont /${FONT} /Encoding /WinAnsiEncoding /FirstChar ${FIRST_CHARACTER_CODE} /LastChar ${lastCharacter} /Widths [${GLYPH_WIDTHS.join(' ')}] /FontDescriptor 6 0 R >>`,
-    `<< /Type /FontDescriptor /FontName /${FONT} /Flags 32 ${FONT_METRICS} /FontFile2 7 0 R >>`,
-    buildStream(font, ` /Length1 ${font.length}`),
+    `<< /Type /Font /Subtype /TrueType /BaseFont /${FONT_NAME} /Encoding /WinAnsiEncoding /FirstChar ${FIRST_CHARACTER_CODE} /LastChar ${lastCharacter} /Widths [${GLYPH_WIDTHS.join(' ')}] /FontDescriptor 6 0 R >>`,
+    `<< /Type /FontDescriptor /FontName /${FONT_NAME} /Flags 32 ${FONT_METRICS} /FontFile2 7 0 R >>`,
+    buildStream(fontFile, ` /Length1 ${fontFile.length}`),
     `<< /Title ${formatString(title)} /Producer ${formatString('Tabswarm')} >>`,
   ])
 }
 
 const getOpacity = (shape: Shape) => (shape.kind === 'area' ? (shape.opacity ?? 1) : 1)
 
+/**
+ * In PDF, an operator follows its operands. `RG` and `rg` set the colors of strokes and fills, `w`
+ * the line width, and `d` the dashes. `S` strokes a path, `f` fills it, and `b` does both. A text
+ * stands between `BT` and `ET`.
+ */
 function renderShape(shape: Shape): string {
   switch (shape.kind) {
     case 'line':
@@ -76,10 +81,12 @@ const formatColor = (color: string) =>
 const formatString = (text: string) => `(${toPrintableText(text).replace(/[()\\]/g, '\\$&')})`
 
 function buildStream(bytes: Uint8Array, extraEntries = ''): Uint8Array {
-  const packed = zlibSync(bytes)
+  const compressedBytes = zlibSync(bytes)
   return concatParts([
-    strToU8(`<< /Length ${packed.length} /Filter /FlateDecode${extraEntries} >>\nstream\n`),
-    packed,
+    strToU8(
+      `<< /Length ${compressedBytes.length} /Filter /FlateDecode${extraEntries} >>\nstream\n`,
+    ),
+    compressedBytes,
     strToU8('\nendstream'),
   ])
 }
@@ -88,24 +95,26 @@ function buildStream(bytes: Uint8Array, extraEntries = ''): Uint8Array {
 function assembleFile(objects: readonly (string | Uint8Array)[]): Uint8Array<ArrayBuffer> {
   // The second line has bytes beyond ASCII, so that programs treat the file as binary.
   const parts = [Uint8Array.of(...strToU8('%PDF-1.4\n%'), 0xe2, 0xe3, 0xcf, 0xd3, 10)]
-  let end = parts[0].length
+  let writtenBytes = parts[0].length
   const offsets = objects.map((object, i) => {
-    const offset = end
+    const offset = writtenBytes
     const part = concatParts([
       strToU8(`${i + 1} 0 obj\n`),
       typeof object === 'string' ? strToU8(object) : object,
       strToU8('\nendobj\n'),
     ])
     parts.push(part)
-    end += part.length
+    writtenBytes += part.length
     return offset
   })
-  const table = offsets.map((offset) => `${String(offset).padStart(10, '0')} 00000 n \n`).join('')
+  const crossReferenceTable = offsets
+    .map((offset) => `${String(offset).padStart(10, '0')} 00000 n \n`)
+    .join('')
   const count = objects.length + 1
   return concatParts([
     ...parts,
     strToU8(
-      `xref\n0 ${count}\n0000000000 65535 f \n${table}trailer\n<< /Size ${count} /Root 1 0 R /Info ${objects.length} 0 R >>\nstartxref\n${end}\n%%EOF\n`,
+      `xref\n0 ${count}\n0000000000 65535 f \n${crossReferenceTable}trailer\n<< /Size ${count} /Root 1 0 R /Info ${objects.length} 0 R >>\nstartxref\n${writtenBytes}\n%%EOF\n`,
     ),
   ])
 }

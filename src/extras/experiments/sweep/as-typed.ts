@@ -15,15 +15,18 @@ import {
 const MAX_RANGE_LENGTH = 20_000
 /** Matches what follows a decimal comma, such as the `05` of `0,05`. */
 export const DECIMALS = /^\d+(e[-+]?\d+)?%?$/i
-/** A name, and what separates it from its value if that is not a colon and a space. */
-const NEARLY_YAML = /^\s*(?:- *)?["'“”]?([\w.]+)["'“”]?(\s*=\s*|:(?=[^\s:]))(.+)$/
+/**
+ * Matches a setting whose name and value are separated by `=`, or by a colon without a space. Its
+ * groups are the name, the separator and the value.
+ */
+const NEARLY_YAML_REGEX = /^\s*(?:- *)?["'“”]?([\w.]+)["'“”]?(\s*=\s*|:(?=[^\s:]))(.+)$/
 /** Only this many characters of a line are examined; a setting with its value is shorter. */
 const MAX_LINE_LENGTH = 500
 
 /** Says how to write something like `steps = 3` or `steps:3`; null if it is something else. */
 export function adviseYamlSyntax(text: string, isKnown: (name: string) => boolean): string | null {
   const [, name = '', separator = '', value = ''] =
-    NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
+    NEARLY_YAML_REGEX.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
   if (!isKnown(name)) return null
   const reason =
     separator === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='

@@ -25,7 +25,9 @@ const SKETCH_BUCKETS = 16
 /** One result of PyTorch. `rounding` is the distance between its float32 and float64 values. */
 const resultSchema = z.object({ values: z.array(z.number()).min(1), rounding: z.number().min(0) })
 export const witnessSchema = z.object({
+  /** The version of PyTorch. */
   torch: z.string().max(40),
+  /** The number of images in the batch. */
   examples: z.int().min(2).max(16),
   logits: resultSchema,
   loss: resultSchema,
@@ -97,13 +99,13 @@ export async function checkWitness(witness: Witness, model: ModelUnderTest, back
       `would not train as in PyTorch: ${subject} off by ${formatPercent(error)}; allowed: ${formatPercent(tolerance)}. ${cause}`,
     )
   }
-  const logits = checkError('its logits are', labResults.logits, witness.logits, 'output')
+  const logitsError = checkError('its logits are', labResults.logits, witness.logits, 'output')
   checkError('its loss is', [labResults.loss], witness.loss, 'output')
-  const order = new Map([...labResults.gradients.keys()].map((name, i) => [name, i]))
+  const forwardIndexByName = new Map([...labResults.gradients.keys()].map((name, i) => [name, i]))
   const gradientsInBackwardOrder = witness.gradients.toSorted(
-    ([a], [b]) => (order.get(b) ?? 0) - (order.get(a) ?? 0),
+    ([a], [b]) => (forwardIndexByName.get(b) ?? 0) - (forwardIndexByName.get(a) ?? 0),
   )
-  const errors = gradientsInBackwardOrder.map(([name, expectedGradient]) =>
+  const gradientErrors = gradientsInBackwardOrder.map(([name, expectedGradient]) =>
     checkError(
       `the gradient of ${truncateText(name)} is`,
       labResults.gradients.get(name) ?? [],
@@ -111,20 +113,27 @@ export async function checkWitness(witness: Witness, model: ModelUnderTest, back
       'gradient',
     ),
   )
-  return { logits, gradient: errors.reduce((maximum, error) => Math.max(maximum, error), 0) }
+  return {
+    logits: logitsError,
+    gradient: gradientErrors.reduce((maximum, error) => Math.max(maximum, error), 0),
+  }
 }
 
 const formatPercent = (share: number) => `${Number((100 * share).toPrecision(2))} %`
 
 async function recomputeWitness(
-  { examples, gradients }: Witness,
-  { graph, classes, hasChannelsLast, readWeights }: ModelUnderTest,
+  { examples: batchSize, gradients }: Witness,
+  { graph, classes: classCount, hasChannelsLast, readWeights }: ModelUnderTest,
   backend: Backend,
 ) {
   const steps = graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step))
   // `kept` lists the unused tensors, which are left out here.
   const layers = JSON.stringify({ ...graph, steps, normalization: 'dataset', kept: undefined })
-  const model = buildModel('own-layers', { imageShape: graph.input, classes }, { layers })
+  const model = buildModel(
+    'own-layers',
+    { imageShape: graph.input, classes: classCount },
+    { layers },
+  )
   const tensors = new Map(listGraphTensors(graph).map((tensor) => [tensor[0], tensor]))
   const expectedGradients = new Map(gradients)
   const weights = new Float32Array(model.size + model.stateSize)
@@ -142,13 +151,13 @@ async function recomputeWitness(
       values.set(permuteAxes(createNoise(values.length, 1 / 8), shape, axisOrder))
   }
   const [height, width, channels] = graph.input
-  const pixels = createNoise(examples * computeProduct(graph.input), 2)
+  const pixels = createNoise(batchSize * computeProduct(graph.input), 2)
   const batch = {
     images: hasChannelsLast
       ? pixels
-      : permuteAxes(pixels, [examples, channels, height, width], [0, 2, 3, 1]),
-    labels: new Uint8Array(examples).map((_, i) => i % classes),
-    seeds: new Uint32Array(examples),
+      : permuteAxes(pixels, [batchSize, channels, height, width], [0, 2, 3, 1]),
+    labels: new Uint8Array(batchSize).map((_, i) => i % classCount),
+    seeds: new Uint32Array(batchSize),
   }
   const runner = backend.runner(model)
   const [parameters, gradient] = [runner.space.zeros(), runner.space.zeros()]
@@ -161,7 +170,7 @@ async function recomputeWitness(
     weights.set(await gradient.read())
     return {
       // Logits are taken relative to each example's first, so that a final softmax changes nothing.
-      logits: [...logits].map((logit, i) => logit - logits[i - (i % classes)]),
+      logits: [...logits].map((logit, i) => logit - logits[i - (i % classCount)]),
       loss: await runner.loss(),
       gradients: new Map(
         weightViews.map(({ name, values, tensor }) => [

@@ -44,21 +44,23 @@ export function encodeFeatures(table: Table, layout: TableLayout): Uint8Array {
   let columnOffset = 0
   for (const column of layout.columns) {
     if (column.kind === 'category') {
-      const coldFeatures = Uint8Array.from(column.shares, (share) => quantizeFeature(-share))
-      const hotFeatures = column.shares.map((share) => quantizeFeature(1 - share))
+      // Centering subtracts each category's share of the rows from its one-hot feature.
+      const centeredZeros = Uint8Array.from(column.shares, (share) => quantizeFeature(-share))
+      const centeredOnes = column.shares.map((share) => quantizeFeature(1 - share))
       for (const [row, code] of readCategoryCodes(
         findColumn(column.name),
         column.categories,
         rows,
       ).entries()) {
         if (code < 0) continue
-        bytes.set(coldFeatures, row * featureCount + columnOffset)
-        bytes[row * featureCount + columnOffset + code] = hotFeatures[code]
+        bytes.set(centeredZeros, row * featureCount + columnOffset)
+        bytes[row * featureCount + columnOffset + code] = centeredOnes[code]
       }
     } else {
       const values = readColumnNumbers(findColumn(column.name), rows, column.unit)
       for (let row = 0, offset = columnOffset; row < rows; row++, offset += featureCount) {
         bytes[offset] = quantizeFeature((values[row] - column.mean) / column.deviation)
+        // A column with missing cells has a second feature, which marks them.
         if (column.hasGaps && Number.isNaN(values[row])) bytes[offset + 1] = quantizeFeature(1)
       }
     }

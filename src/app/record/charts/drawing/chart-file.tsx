@@ -112,15 +112,16 @@ export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: st
         </>,
       ),
     )
-    // Recharts renders each plot as an SVG of its own, which is moved into its cell of the sheet.
-    const sheet = container.querySelector('.sheet') as SVGSVGElement
-    const cells = sheet.querySelectorAll(':scope > g')
+    // Recharts renders each plot as an SVG of its own, which is moved into its cell of the outer
+    // SVG.
+    const outerSvg = container.querySelector('.sheet') as SVGSVGElement
+    const cells = outerSvg.querySelectorAll(':scope > g')
     for (const [i, plot] of container.querySelectorAll('.recharts-surface').entries()) {
       plot.setAttribute('y', String(plotTop))
       cells[i].append(plot)
     }
-    inlineStyles(sheet)
-    return { svg: new XMLSerializer().serializeToString(sheet), width, height }
+    inlineStyles(outerSvg)
+    return { svg: new XMLSerializer().serializeToString(outerSvg), width, height }
   } finally {
     root.unmount()
     container.remove()

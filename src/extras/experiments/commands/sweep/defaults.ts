@@ -1,7 +1,8 @@
 /*
  * Decides which version of the default settings fills in what a sweep's file leaves out. It is the
  * version that the file names, or else the one with which the sweep began, or else the current one.
- * So all runs of a sweep have the same defaults, whichever releases compute them.
+ * So all runs of a sweep have the same defaults, whichever releases compute them. The key
+ * `defaults` of a file, plan or summary is that version's number.
  */
 
 import { readFile } from 'node:fs/promises'

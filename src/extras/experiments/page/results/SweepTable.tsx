@@ -1,6 +1,7 @@
 /*
  * The table of a comparison: a row for each combination of settings, with means over its seeds. Its
- * marks are the legend of the plots.
+ * marks are the legend of the plots. Each row comes from a `SweepCurve`, whose `row` has the
+ * summary of the results, and whose `method` has the name, the configuration and the runs.
  */
 
 import { formatBits, formatDuration, formatPercent } from '../../../../app/api/base.ts'
@@ -26,12 +27,12 @@ function defineColumn<Value extends SortValue>(
   title: string,
   sortBy: (curve: SweepCurve) => Value,
   format: (value: NonNullable<Value>) => string = String,
-  missing = '–',
+  missingText = '–',
 ): Column {
   const cell = (curve: SweepCurve) => {
     const value = sortBy(curve)
     if (value !== null && value !== undefined) return format(value)
-    return curve.row.finished > 0 ? missing : '–'
+    return curve.row.finished > 0 ? missingText : '–'
   }
   return { key, title, sortBy, cell }
 }
@@ -40,15 +41,15 @@ const formatMegabytes = (bytes: number) => (bytes / 1e6).toFixed(1)
 
 /**
  * Lists the columns: the row's name, its results, and the settings that differ.
- * @param target an accuracy in percent; columns say what it took to reach it
+ * @param targetPercent an accuracy in percent; columns say what it took to reach it
  */
-export function listColumns(curves: readonly SweepCurve[], target: number): Column[] {
+export function listColumns(curves: readonly SweepCurve[], targetPercent: number): Column[] {
   const { columns } = texts
-  const table = curves.map(({ row }) => row)
-  const differingSettings = listSettingNames(table).filter((name) => name !== 'control')
-  const hasResults = table.some(({ finished }) => finished > 0)
+  const rows = curves.map(({ row }) => row)
+  const differingSettings = listSettingNames(rows).filter((name) => name !== 'control')
+  const hasResults = rows.some(({ finished }) => finished > 0)
   const findTargetPoint = ({ points }: SweepCurve) =>
-    points.find(({ mean }) => 100 * mean >= target - 1e-9)
+    points.find(({ mean }) => 100 * mean >= targetPercent - 1e-9)
   const learnsText = ({ method: { config } }: SweepCurve) =>
     config !== null && isText(config.dataset)
   const averageOverRuns = (
@@ -64,7 +65,7 @@ export function listColumns(curves: readonly SweepCurve[], target: number): Colu
     },
     defineColumn(
       'accuracy',
-      table.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy,
+      rows.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy,
       ({ row }) => getRowScore(row)?.mean,
       formatPercent,
     ),
@@ -106,7 +107,7 @@ export function listColumns(curves: readonly SweepCurve[], target: number): Colu
     hasResults &&
       defineColumn(
         'bytes to',
-        columns.bytesTo(target),
+        columns.bytesTo(targetPercent),
         (curve) => findTargetPoint(curve)?.sentBytes,
         formatMegabytes,
         texts.notReached,
@@ -114,7 +115,7 @@ export function listColumns(curves: readonly SweepCurve[], target: number): Colu
     hasResults &&
       defineColumn(
         'time to',
-        columns.timeTo(target),
+        columns.timeTo(targetPercent),
         (curve) => findTargetPoint(curve)?.seconds,
         formatDuration,
         texts.notReached,
@@ -123,7 +124,7 @@ export function listColumns(curves: readonly SweepCurve[], target: number): Colu
       ...defineColumn('runs', columns.runs, ({ row }) => row.finished),
       cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
     },
-    table.some(({ tuned }) => tuned) &&
+    rows.some(({ tuned }) => tuned) &&
       defineColumn('tuned', columns.tuned, ({ row }) => row.tuned && formatRowSettings(row.tuned)),
     ...differingSettings.map((name) =>
       defineColumn(`setting ${name}`, name, ({ row }) => row.settings[name]),
@@ -132,7 +133,7 @@ export function listColumns(curves: readonly SweepCurve[], target: number): Colu
 }
 
 /** For these columns, higher is better, so they are sorted in descending order first. */
-const highestFirst = new Set(['accuracy', 'interval', 'local'])
+const highestFirstColumnKeys = new Set(['accuracy', 'interval', 'local'])
 
 interface Order {
   column: string
@@ -158,11 +159,16 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
               const isSorted = key === order.column
               const direction = order.descending ? 'descending' : 'ascending'
               const arrow = order.descending ? ' ▼' : ' ▲'
-              const descending = isSorted ? !order.descending : highestFirst.has(key)
+              const isDescendingAfterClick = isSorted
+                ? !order.descending
+                : highestFirstColumnKeys.has(key)
               return (
                 <th key={key} scope="col" aria-sort={isSorted ? direction : undefined}>
                   {onOrder ? (
-                    <button type="button" onClick={() => onOrder({ column: key, descending })}>
+                    <button
+                      type="button"
+                      onClick={() => onOrder({ column: key, descending: isDescendingAfterClick })}
+                    >
                       {title}
                       <span aria-hidden="true">{isSorted ? arrow : ''}</span>
                     </button>

@@ -91,7 +91,7 @@ export interface TimedTraining {
 /** Measures engines in one page or process. */
 export interface BenchPort {
   /** Prepares an engine and takes the first step. @throws LabError `backend` */
-  open(engine: EngineName, model: ModelName, batch: number): Promise<FirstStepResult>
+  open(engine: EngineName, model: ModelName, batchSize: number): Promise<FirstStepResult>
   /** Takes steps for this long, and at least one. */
   train(seconds: number): Promise<TimedTraining>
   /**
@@ -100,25 +100,25 @@ export interface BenchPort {
   profile(
     engine: CompiledBackendName,
     model: ModelName,
-    batch: number,
+    batchSize: number,
     seconds: number,
   ): Promise<StepProfile & { adapter: string | null }>
 }
 
 export function createBenchPort(): BenchPort {
   let loop: TrainingLoop | null = null
-  let bytesBefore = 0
+  let gpuBytesBeforeOpen = 0
 
   return {
-    async open(engine, model, batch) {
+    async open(engine, model, batchSize) {
       // In a page, the time counts from the page's start, at which `performance.now()` is 0.
       const startedAtMs = typeof location === 'undefined' ? performance.now() : 0
       const { adapter } = await chooseBackend(getEngineBackend(engine))
-      bytesBefore = readGpuMeter().bytes
+      gpuBytesBeforeOpen = readGpuMeter().bytes
       loop = await openEngineLoop(
         engine,
         buildBenchModel(model),
-        await createBenchBatch(batch, buildBenchModel(model)),
+        await createBenchBatch(batchSize, buildBenchModel(model)),
       )
       const loss = await loop.step()
       return { adapter, loss, bootMs: performance.now() - startedAtMs }
@@ -145,19 +145,19 @@ export function createBenchPort(): BenchPort {
         jsMs: computeMedian(jsMs),
         submits: submits - meterBefore.submits,
         buffers: buffers - meterBefore.buffers,
-        gpuBytes: bytes - bytesBefore,
+        gpuBytes: bytes - gpuBytesBeforeOpen,
         loss,
       }
     },
 
-    async profile(engine, model, batch, seconds) {
+    async profile(engine, model, batchSize, seconds) {
       const choice = await chooseBackend(engine)
       return {
         adapter: choice.adapter,
         ...(await profileStep(
           choice,
           buildBenchModel(model),
-          await createBenchBatch(batch, buildBenchModel(model)),
+          await createBenchBatch(batchSize, buildBenchModel(model)),
           seconds,
         )),
       }

@@ -1,6 +1,7 @@
 /*
  * The settings form of the quadratic experiment. It keeps each field as the text that was typed,
- * and changes take effect at once.
+ * and changes take effect at once. The field `k` is the number of entries that top-k sparsification
+ * keeps.
  */
 
 import '../../../../app/dashboard/run/form.css'

@@ -56,9 +56,9 @@ export function useCurves(experiment: Experiment | null): CurvesState {
           isBusy,
           shownCurves: requestedCurves.flatMap((curve) => {
             const staleCurve = shownCurves.find(
-              (other) =>
-                other.experiment.preset === experiment.preset &&
-                getCurveName(other.curve) === getCurveName(curve),
+              (shownCurve) =>
+                shownCurve.experiment.preset === experiment.preset &&
+                getCurveName(shownCurve.curve) === getCurveName(curve),
             )
             return cache.get(getCacheKey(experiment, curve)) ?? staleCurve ?? []
           }),

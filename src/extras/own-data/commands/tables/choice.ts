@@ -142,16 +142,16 @@ export function refuseTableFlags(
  */
 export function layoutToFlagValues(
   { label, columns }: TableLayout,
-  typedFlags: TableFlagValues,
+  givenFlags: TableFlagValues,
 ): TableFlagValues {
-  if (typedFlags.label !== undefined && toNameKey(typedFlags.label) !== toNameKey(label.name))
+  if (givenFlags.label !== undefined && toNameKey(givenFlags.label) !== toNameKey(label.name))
     return {}
   const targetFlags = { label: label.name, predict: label.kind === 'category' ? 'class' : 'number' }
   return { ...targetFlags, columns: joinNames(columns.map(({ name }) => name)) }
 }
 
 /** An error message lists at most this many columns. */
-const MAX_LISTED = 40
+const MAX_LISTED_COLUMNS = 40
 
 /**
  * Resolves the column names in the flags. The column of owners is among the ignored ones.
@@ -163,10 +163,10 @@ export function resolveColumnChoice(
 ): ColumnChoice {
   const allColumns = tables.flatMap(({ columns }) => columns)
   const findColumn = createNameLookup(allColumns)
-  const names = allColumns
+  const columnNames = allColumns
     .filter((column) => findColumn(column.name) === column)
     .map(({ name }) => truncateName(name))
-  const allowedText = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
+  const allowedText = `allowed: ${columnNames.slice(0, MAX_LISTED_COLUMNS).join(', ')}${columnNames.length > MAX_LISTED_COLUMNS ? ` and ${columnNames.length - MAX_LISTED_COLUMNS} more` : ''}`
   const createError = (flagName: keyof TableFlagValues, message: string) =>
     new ConfigError([{ field: toFlag(flagName), message }])
   const resolveColumnName = (flagName: keyof TableFlagValues, typedName: string) => {
@@ -174,7 +174,7 @@ export function resolveColumnChoice(
     if (!foundColumn)
       throw createError(
         flagName,
-        `got ${quoteValue(typedName)}; ${allowedText}${didYouMean(typedName, names)}`,
+        `got ${quoteValue(typedName)}; ${allowedText}${didYouMean(typedName, columnNames)}`,
       )
     return truncateName(foundColumn.name)
   }
@@ -202,11 +202,11 @@ export function resolveColumnChoice(
     )
   const label = resolveColumnName('label', flagValues.label)
   for (const { name } of parseReadOptions(flagValues).types ?? []) resolveColumnName('types', name)
-  const owners =
+  const ownerColumns =
     flagValues.owners === undefined ? [] : [resolveColumnName('owners', flagValues.owners)]
   const ignoredColumns = resolveColumnList('ignore')
   const keptColumns = resolveColumnList('columns')
-  if (owners.includes(label))
+  if (ownerColumns.includes(label))
     throw createError(
       'owners',
       `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
@@ -217,11 +217,13 @@ export function resolveColumnChoice(
       `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
     )
   const unlistedColumns =
-    flagValues.columns === undefined ? [] : names.filter((name) => !keptColumns.includes(name))
+    flagValues.columns === undefined
+      ? []
+      : columnNames.filter((name) => !keptColumns.includes(name))
   return {
     label,
     ...(predict && { isNumber: predict === 'number' }),
-    ignored: [...owners, ...ignoredColumns, ...unlistedColumns],
+    ignored: [...ownerColumns, ...ignoredColumns, ...unlistedColumns],
     kept: keptColumns,
   }
 }

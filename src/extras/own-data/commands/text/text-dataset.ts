@@ -67,12 +67,13 @@ export async function openTextDataset(
     partition === 'owners'
       ? dropSmallAuthors(listing.authors, readNumber('workers'), classOrder, notes)
       : listing.authors
+  // A resumed run of an old release keeps that release's order of the authors.
   const authors = classOrder.isLegacyRun
     ? keptAuthors
     : sortAuthors(location, keptAuthors, classOrder)
   const classes = toClasses(authors)
   const examples = concatPassages(authors)
-  const workers =
+  const workerCount =
     givenSettings.workers === undefined && !listing.isOneFile
       ? Math.min(authors.length, readNumber('workers'))
       : readNumber('workers')
@@ -82,16 +83,16 @@ export async function openTextDataset(
       const message = `got ${config.classNames.length} names for ${authors.length} authors: ${joinNames(authors.map(({ name }) => name))}`
       throw new ConfigError([{ field: '--class-names', message }])
     }
-    const line = `Authors: ${formatNameList(authors.map(({ name }, i) => (name === config.classNames[i] ? name : `${config.classNames[i]} (${name})`)))}`
-    if (!notes.includes(line)) notes.unshift(line)
+    const authorsNote = `Authors: ${formatNameList(authors.map(({ name }, i) => (name === config.classNames[i] ? name : `${config.classNames[i]} (${name})`)))}`
+    if (!notes.includes(authorsNote)) notes.unshift(authorsNote)
     return { parts: [examples], areShards: false, owners: Uint32Array.from(examples.labels) }
   }
   return {
     derivedSettings: {
       classNames,
       partition,
-      workers,
-      trainImages: countEpochExamples(examples.labels.length, workers, readNumber('batchSize')),
+      workers: workerCount,
+      trainImages: countEpochExamples(examples.labels.length, workerCount, readNumber('batchSize')),
     },
     buildRunFiles: ({ classNames }) => ({ [CLASSES_FILE]: formatClassesCsv(classes, classNames) }),
     source: {
@@ -146,9 +147,11 @@ function dropSmallAuthors(
     largeAuthors.length === authors.length
   )
     return authors
-  const names = authors.flatMap((author) => (largeAuthors.includes(author) ? [] : [author.name]))
+  const droppedNames = authors.flatMap((author) =>
+    largeAuthors.includes(author) ? [] : [author.name],
+  )
   notes.push(
-    `Left out ${names.join(', ')}, who ${names.length === 1 ? 'has' : 'have'} less than ${MIN_EXAMPLES} passages, about a page of text. Each worker needs so many`,
+    `Left out ${droppedNames.join(', ')}, who ${droppedNames.length === 1 ? 'has' : 'have'} less than ${MIN_EXAMPLES} passages, about a page of text. Each worker needs so many`,
   )
   return largeAuthors
 }
@@ -160,12 +163,12 @@ function dropSmallAuthors(
 function concatPassages(authors: readonly Author[]): Examples {
   const images = new Uint8Array(authors.reduce((sum, { bytes }) => sum + bytes, 0))
   const labels = new Uint8Array(images.length / PASSAGE_BYTES)
-  let end = 0
+  let writtenBytes = 0
   for (const [label, { passages, bytes }] of authors.entries()) {
-    labels.fill(label, end / PASSAGE_BYTES, (end + bytes) / PASSAGE_BYTES)
+    labels.fill(label, writtenBytes / PASSAGE_BYTES, (writtenBytes + bytes) / PASSAGE_BYTES)
     for (const chunk of passages.splice(0)) {
-      images.set(chunk, end)
-      end += chunk.length
+      images.set(chunk, writtenBytes)
+      writtenBytes += chunk.length
     }
   }
   return { images, labels }

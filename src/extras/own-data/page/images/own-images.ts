@@ -83,7 +83,7 @@ export const addOwnImages = (key: string, addedImages: readonly Uint8Array[]): v
 
 export function restoreOwnImages(addedImages: readonly Omit<OwnImage, 'id'>[]): void {
   const newImages = addedImages.map(({ key, bytes }): OwnImage => ({ id: ++lastId, key, bytes }))
-  useOwnImages.setState(({ pictures }) => ({ pictures: [...pictures, ...newImages] }))
+  useOwnImages.setState(({ pictures: ownImages }) => ({ pictures: [...ownImages, ...newImages] }))
 }
 
 /** Removes an image, and shows the message with an offer to undo that. */
@@ -91,12 +91,12 @@ export const removeOwnImage = (image: OwnImage, message: string): void =>
   removeWithUndo(useOwnImages, 'pictures', image, message)
 
 export function countImagesByClass(
-  pictures: readonly OwnImage[],
+  ownImages: readonly OwnImage[],
   classes: readonly TaughtClass[],
 ): ImageCounts {
   return classes.map(({ key }) => ({
     key,
-    count: pictures.reduce((count, image) => count + Number(image.key === key), 0),
+    count: ownImages.reduce((count, image) => count + Number(image.key === key), 0),
   }))
 }
 
@@ -124,14 +124,14 @@ export function listLabeledImages(
 export function buildOwnImageExamples(
   config: Pick<RunConfig, 'classNames' | 'pictureSize'>,
 ): Examples {
-  const pictures = listLabeledImages(config.classNames)
+  const ownImages = listLabeledImages(config.classNames)
   const { imageShape } = resolveOwnImageFormat(config)
-  const images = new Uint8Array(pictures.length * countImageBytes(imageShape))
-  for (const [i, { bytes }] of pictures.entries())
+  const images = new Uint8Array(ownImages.length * countImageBytes(imageShape))
+  for (const [i, { bytes }] of ownImages.entries())
     images.set(reshapeStoredImage(bytes, imageShape), i * countImageBytes(imageShape))
   return {
     images,
-    labels: Uint8Array.from(pictures, ({ label }) => label),
-    ...collectEmbeddings(pictures.map(({ bytes }) => bytes)),
+    labels: Uint8Array.from(ownImages, ({ label }) => label),
+    ...collectEmbeddings(ownImages.map(({ bytes }) => bytes)),
   }
 }

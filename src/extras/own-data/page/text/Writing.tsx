@@ -115,7 +115,9 @@ interface SampleProps {
 
 /**
  * The samples of the averaged model and of a worker's local model after one step, each with its
- * test loss in bits per character, and with the rank of the run's canary if it has one.
+ * test loss in bits per character. If the run has a canary (a secret code planted in the training
+ * texts), each also says how the model ranks that code among all possible ones, which is its
+ * `exposure`.
  */
 function Sample({
   sample: { step, rank, own: localText, averaged: averagedText, exposure },
