@@ -225,8 +225,8 @@ async function accuracyOf(
     },
   })
   if (!weights) throw new Error('the run has reported no model')
-  const { images, labels, embeddings: rows } = await withItsRows(labeled(tested)(config))
-  const answers = await classify(toTrainedModel(config, weights), rows ?? images)
+  const { images, labels, embeddings } = await withItsRows(labeled(tested)(config))
+  const answers = await classify(toTrainedModel(config, weights), embeddings ?? images)
   const right = labels.filter(
     (label, i) => answers[3 * i + label] === Math.max(...answers.subarray(3 * i, 3 * i + 3)),
   )

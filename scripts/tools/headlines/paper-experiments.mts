@@ -34,8 +34,8 @@ export interface EvaluatedExperiment {
 }
 
 function evaluateExperiment(title: string, claim: Claim, scale: Scale): EvaluatedExperiment {
-  const { comparisonResults: compared } = evaluateClaim(claim, readResults(claim, scale))
-  return { title, compared: compared.filter(({ difference }) => difference) }
+  const { comparisonResults } = evaluateClaim(claim, readResults(claim, scale))
+  return { title, compared: comparisonResults.filter(({ difference }) => difference) }
 }
 
 const FULL_RUN = 'ResNet20, the start page’s full run'

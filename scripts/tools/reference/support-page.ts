@@ -101,14 +101,14 @@ export function supportSection(): string {
     [
       '`--dataset`',
       ...all.map(
-        ({ userData: user, needsBackbone }) =>
-          `\`${user.pathPrefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``,
+        ({ userData, needsBackbone }) =>
+          `\`${userData.pathPrefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``,
       ),
     ],
     ['default model', ...all.map(({ models }) => `\`${models[0]}\``)],
     [
       'secure aggregation by default',
-      ...all.map(({ userData: user }) => (user.isSecureByDefault ? 'from three workers on' : 'no')),
+      ...all.map(({ userData }) => (userData.isSecureByDefault ? 'from three workers on' : 'no')),
     ],
     ...Object.entries(features).map(([name, whyNot]) => [
       name,

@@ -38,8 +38,8 @@ it.each(methods)(
 )
 
 it('evaluates byte formulas with implicit multiplication and the usual precedence', () => {
-  const { workers: N, topK: k, localSteps: K } = referenceSetup
-  expect(evaluateBytesFormula('8k (N-1) (1 + 1/H)')).toBe(8 * k * (N - 1) * (1 + 1 / K))
+  const { workers: N, topK, localSteps } = referenceSetup
+  expect(evaluateBytesFormula('8k (N-1) (1 + 1/H)')).toBe(8 * topK * (N - 1) * (1 + 1 / localSteps))
   expect(() => evaluateBytesFormula('8q')).toThrow('got q')
 })
 

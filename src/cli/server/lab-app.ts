@@ -50,8 +50,8 @@ export interface LabAppOptions {
 export function createLabApp(
   server: Server,
   {
-    datasets: datasetsFolder,
-    built: builtFolder,
+    datasets,
+    built,
     formerAssets = placeFor(FORMER_ASSETS),
     settings = () => ({}),
     allow: allowedHosts = [],
@@ -61,12 +61,12 @@ export function createLabApp(
 ): LabApp {
   const app = express()
   app.disable('x-powered-by')
-  const datasetManager = new DatasetManager(datasetsFolder, offersBackbone)
+  const datasetManager = new DatasetManager(datasets, offersBackbone)
   app.use((request, response, next) => {
     const refusal = findRefusalReason(request, allowedHosts)
     if (refusal !== null) return void response.status(403).type('text').send(refusal)
     // Vite's development server puts inline scripts into pages, which the policy would forbid.
-    if (builtFolder !== null)
+    if (built !== null)
       response.set(buildSecurityHeaders(listFrameAncestors(request.url, allowedHosts)))
     next()
   })
@@ -95,17 +95,17 @@ export function createLabApp(
   app.use(settingsRoute.router)
   app.use(createVisitorRoutes())
   if (routes) app.use(routes)
-  app.use(createDatasetRoutes(datasetsFolder, datasetManager))
+  app.use(createDatasetRoutes(datasets, datasetManager))
   // Some programs encode the # of a link, so that browsers would request the room's name as a path.
   app.get(/^\/%23/, (request, response) =>
     response.redirect(request.originalUrl.replace(/^\/%23/, '/#')),
   )
-  if (builtFolder !== null) {
+  if (built !== null) {
     // Assets have a hash of their content in their name, so browsers may keep them forever. Pages
     // must be checked each time.
     app.use(
       '/assets',
-      serveCompressedFiles(path.join(builtFolder, 'assets'), { immutable: true, maxAge: '1y' }),
+      serveCompressedFiles(path.join(built, 'assets'), { immutable: true, maxAge: '1y' }),
     )
     // The handler above may have set an encoding, if the file was compressed in the build with
     // which the server started.
@@ -115,7 +115,7 @@ export function createLabApp(
       express.static(formerAssets, { immutable: true, maxAge: '1y', index: false, setHeaders }),
     )
     app.use(
-      serveCompressedFiles(builtFolder, {
+      serveCompressedFiles(built, {
         setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache'),
       }),
     )

@@ -143,8 +143,8 @@ export class CheckpointRelay {
 
   private async receiveState(from: PeerId, message: ArrayBuffer): Promise<void> {
     try {
-      const { run: runId, workers: workerStates } = await readCheckpoint(new Blob([message]))
-      if (runId !== this.coordinator.getState().run?.id) return
+      const { run, workers: workerStates } = await readCheckpoint(new Blob([message]))
+      if (run !== this.coordinator.getState().run?.id) return
       if (this.room.isHost) this.addArrivedState(from, workerStates[0])
       else this.coordinator.restoreOwn(workerStates[0])
     } catch {

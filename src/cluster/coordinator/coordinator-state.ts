@@ -18,7 +18,7 @@ export interface CoordinatorState extends Omit<RoomPlan, 'run'> {
 
 /** Turns the host's status of a run into the form that simulated runs have too. */
 export function toRunState({
-  run: runId,
+  run,
   config,
   phase,
   workers,
@@ -28,7 +28,7 @@ export function toRunState({
   facts,
 }: RunStatus): RunState {
   return {
-    id: runId,
+    id: run,
     config,
     phase,
     workers: workers.map(({ id, name }) => ({

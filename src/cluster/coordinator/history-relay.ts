@@ -115,11 +115,11 @@ export class HistoryRelay {
   }
 
   /** Handles a part of the answer. Returns false if the part is invalid. */
-  receive(from: PeerId, { run: runId, fields, rows, last: isLastPart }: HistoryPart): boolean {
+  receive(from: PeerId, { run, fields, rows, last: isLastPart }: HistoryPart): boolean {
     const request = this.pendingRequest
     const status = this.readStatus()
     // A part of an earlier answer may arrive late.
-    if (!status || !request || request.from !== from || request.run !== runId) return true
+    if (!status || !request || request.from !== from || request.run !== run) return true
     const uncheckedEvents = rows.map((row) =>
       Object.fromEntries(fields.map((field, i) => [field, row[i]])),
     )

@@ -200,7 +200,7 @@ function prepare(
   context: Context,
   restartReason: string | null = null,
 ): WorkerTransition & { state: StateInRun } {
-  const { run: runId, config, restored } = status
+  const { run, config, restored } = status
   const { selfId, nowMs } = context
   const invitation = findInvitation(status, context)
   const joinsLate = status.phase !== 'preparing'
@@ -209,7 +209,7 @@ function prepare(
   const rosterNumber = invitation?.since ?? status.roster.number
   const order: WorkerOrder = {
     type: 'prepare',
-    run: runId,
+    run,
     config,
     // A worker that joins a run under way is alone until the host announces the next roster.
     roster: joinsLate ? { number: rosterNumber, members: [selfId] } : status.roster,
@@ -225,7 +225,7 @@ function prepare(
     name: 'preparing',
     status,
     restartReason,
-    report: { ...emptyReport, run: runId, since: rosterNumber },
+    report: { ...emptyReport, run, since: rosterNumber },
     lastOrders: { pauseAt: null, roster: rosterNumber, isSaving: false },
     progress: { step: 0, evaluatedStep: 0, changedAtMs: nowMs },
   }

@@ -123,10 +123,10 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   private async findStartingPoint(): Promise<StartingPoint> {
-    const { run: runId, worker, joins: joinsLate, restored: beginsFromCheckpoint } = this.command
+    const { run, worker, joins: joinsLate, restored: beginsFromCheckpoint } = this.command
     if (!joinsLate) return beginsFromCheckpoint ? { from: await this.waitForCheckpoint() } : {}
     // After a reload or a crash, the browser has the state that this worker stored last.
-    const storedState = await this.resources.storedStates.find(runId, worker)
+    const storedState = await this.resources.storedStates.find(run, worker)
     if (storedState) return { from: storedState, joinsAs: 'returned' }
     return { joinsAs: 'new', startIsUnknown: beginsFromCheckpoint }
   }
@@ -148,14 +148,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     startingPoint: StartingPoint,
   ): Promise<RunWorker> {
     const { page, resources } = this
-    const {
-      run: runId,
-      self,
-      roster,
-      worker,
-      datasetsUrl,
-      userExamples: localExamples,
-    } = this.command
+    const { run, self, roster, worker, datasetsUrl, userExamples: localExamples } = this.command
     const commonOptions = this.createCommonOptions()
     const getFaults = () => resources.injectedFaults
     const options: Omit<RunWorkerOptions, 'load'> = {
@@ -172,10 +165,10 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       evaluatesAtStart: this.command.evaluatesAtStart,
       onRoundEnd: async (save) => {
         await this.storeCheckpointIfDue()
-        await resources.storedStates.saveIfDue(runId, worker, save)
+        await resources.storedStates.saveIfDue(run, worker, save)
       },
-      renewRoster: (message) => page.post({ type: 'renewRoster', run: runId, message }),
-      onStalled: (stall) => page.post({ type: 'stalled', run: runId, stall }),
+      renewRoster: (message) => page.post({ type: 'renewRoster', run, message }),
+      onStalled: (stall) => page.post({ type: 'stalled', run, stall }),
       onFailure: (error) => this.reportFailure(error),
     }
     // The loader expects the user's examples of every worker, by number. This tab has only its own,
@@ -191,12 +184,12 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   private openTransport(): Transport {
-    const { run: runId, config, self, switchboard } = this.command
+    const { run, config, self, switchboard } = this.command
     if (switchboard && !this.directLinks) {
       const byteLedger = this.resources.directBytes
       this.directLinks = new DirectLinks({
         switchboard,
-        run: runId,
+        run,
         self,
         ledger: byteLedger,
         onMessage: (from, frame) => this.receiveFrame(from, frame),
@@ -234,40 +227,40 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     // If the GPU is lost, the next step notices that, and recovers.
     const state = await this.worker.save().catch(logIgnored('storage', 'saving a worker', null))
     if (!state) return
-    const { run: runId, config, worker } = this.command
-    storeCheckpointPart({ run: runId, worker, workerCount: config.workers, state }).then(
+    const { run, config, worker } = this.command
+    storeCheckpointPart({ run, worker, workerCount: config.workers, state }).then(
       /** `isWhole`: the parts of all workers are stored now. */
       ({ isWhole }) => {
-        if (isWhole) this.page.post({ type: 'stored', run: runId, step: state.steps })
+        if (isWhole) this.page.post({ type: 'stored', run, step: state.steps })
       },
       (error) => {
         if (!this.hasReportedStorageFailure)
-          this.page.post({ type: 'unstored', run: runId, message: getErrorMessage(error) })
+          this.page.post({ type: 'unstored', run, message: getErrorMessage(error) })
         this.hasReportedStorageFailure = true
       },
     )
   }
 
   private onMetric(event: MetricEvent): void {
-    const { run: runId, worker } = this.command
+    const { run, worker } = this.command
     if (event.type === 'finished') {
-      void this.resources.storedStates.forget(runId, worker)
+      void this.resources.storedStates.forget(run, worker)
       this.resources.reportDirectLinks(this.directPeers)
     }
-    this.page.addMetric(runId, event)
+    this.page.addMetric(run, event)
   }
 
   /** Sends images, predictions or weights for this tab's own dashboard. */
   private sendInsight(insight: Insight): void {
-    const { run: runId } = this.command
-    if (insight.type !== 'models') return this.page.post({ type: 'insight', run: runId, insight })
+    const { run } = this.command
+    if (insight.type !== 'models') return this.page.post({ type: 'insight', run, insight })
     // Structured cloning would copy the weights twice, so they are copied once and transferred.
     const localWeights = insight.own.slice()
     const averagedWeights = insight.averaged.slice()
     this.page.post(
       {
         type: 'insight',
-        run: runId,
+        run,
         insight: { ...insight, own: localWeights, averaged: averagedWeights },
       },
       [localWeights.buffer, averagedWeights.buffer],

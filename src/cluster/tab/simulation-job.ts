@@ -45,7 +45,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
   private async prepareSimulation(placement: Placement): Promise<JobTraining> {
     const { page } = this
     const {
-      run: runId,
+      run,
       config,
       saved: statesOrStep,
       userExamples: localExamples,
@@ -56,7 +56,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
     // A number stands for the step of a stored checkpoint, from which the states are read.
     const savedStates =
       typeof statesOrStep === 'number'
-        ? await readStoredWorkers(store, runId, statesOrStep)
+        ? await readStoredWorkers(store, run, statesOrStep)
         : statesOrStep
 
     let checkpointing: StoredSimulation | null = null
@@ -74,9 +74,9 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
       evaluatesAtStart,
     })
     if (store)
-      checkpointing = new StoredSimulation(simulation, { run: runId, config }, store, {
-        onStored: (step) => page.post({ type: 'stored', run: runId, step }),
-        onRefused: (message) => page.post({ type: 'unstored', run: runId, message }),
+      checkpointing = new StoredSimulation(simulation, { run, config }, store, {
+        onStored: (step) => page.post({ type: 'stored', run, step }),
+        onRefused: (message) => page.post({ type: 'unstored', run, message }),
       })
 
     const controls = checkpointing ?? simulation

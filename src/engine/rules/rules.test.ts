@@ -283,8 +283,8 @@ describe('the operations of a compiled rule', () => {
   })
 
   it('can exchange two vectors with each other', () => {
-    const { step, vectorCount: vectors } = programOf('t = a + g, a = b, b = t\nx = x - eta a')
-    expect(vectors).toBeLessThanOrEqual(4)
+    const { step, vectorCount } = programOf('t = a + g, a = b, b = t\nx = x - eta a')
+    expect(vectorCount).toBeLessThanOrEqual(4)
     expect(step.length).toBeLessThanOrEqual(6)
   })
 })

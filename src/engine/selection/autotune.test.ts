@@ -117,13 +117,11 @@ describe('with a slow driver, the selection', () => {
   it('shows progress that never falls, so that the room keeps the tab', () => {
     vi.useFakeTimers()
     const fractions: number[] = []
-    const { report: tell, stop: end } = createCreepingProgress((_, fraction) =>
-      fractions.push(fraction),
-    )
-    tell('autotuning', 0)
+    const { report, stop } = createCreepingProgress((_, fraction) => fractions.push(fraction))
+    report('autotuning', 0)
     vi.advanceTimersByTime(120_000)
-    tell('autotuning', 0.2)
-    end()
+    report('autotuning', 0.2)
+    stop()
     expect(new Set(fractions).size).toBe(25)
     expect(fractions).toEqual(fractions.toSorted((a, b) => a - b))
     expect(vi.getTimerCount()).toBe(0)

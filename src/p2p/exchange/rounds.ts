@@ -127,9 +127,16 @@ export class Rounds {
    * count as waiting.
    */
   roundTimes(): RoundTimes {
-    const { waitMs, lastAwaitedRank: waitedFor, waitedForMs } = this
+    const { waitMs, lastAwaitedRank, waitedForMs } = this
     const { writeMs, sendMs } = this.outbox
-    return { writeMs, sendMs, decodeMs: this.reception.decodeMs, waitMs, waitedFor, waitedForMs }
+    return {
+      writeMs,
+      sendMs,
+      decodeMs: this.reception.decodeMs,
+      waitMs,
+      waitedFor: lastAwaitedRank,
+      waitedForMs,
+    }
   }
 
   /** Members whose frames are missing in the current call, in rank order. */

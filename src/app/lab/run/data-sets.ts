@@ -137,10 +137,10 @@ async function prepareIdxFiles(datasetName: string, files: readonly File[]): Pro
 async function prepareInThread(files: readonly File[]): Promise<void> {
   let detectedFormat: OpfsProgress['dataset'] | null = null
   const chosenDataset = resolveDraftConfig(useLab.getState().draft).dataset
-  const showProgress = ({ dataset: format, stage, fraction }: OpfsProgress) => {
-    detectedFormat = format
-    setLocalStatus(format.name, {
-      title: format.title,
+  const showProgress = ({ dataset, stage, fraction }: OpfsProgress) => {
+    detectedFormat = dataset
+    setLocalStatus(dataset.name, {
+      title: dataset.title,
       state: 'preparing',
       fraction,
       message: stageLabels[stage],

@@ -219,7 +219,7 @@ export function toStoredRun(
  * names, their shards and the model's size.
  */
 export function toImportedRun(
-  { run: runId, simulated, config, from, facts }: MetricHeader,
+  { run, simulated, config, from, facts }: MetricHeader,
   metrics: MetricsStore,
   writtenAtMs: number,
 ): StoredRun {
@@ -232,7 +232,7 @@ export function toImportedRun(
   const workers = Array.from({ length: workerCount }, (_, rank) => metrics.workers.get(rank))
   const finishedWorkers = workers.filter((worker) => worker?.finished)
   return {
-    id: runId,
+    id: run,
     name: formatRunTitle(config),
     end: finishedWorkers.length >= config.workers ? 'finished' : 'stopped',
     message: '',

@@ -49,13 +49,13 @@ function Arrow({
 /** @param workers with positions and arrows already scaled to the drawing */
 export const PullArrows = ({ workers }: { workers: readonly DrawnPull[] }) => (
   <g className="pull-arrows" data-many={workers.length > MAX_UNCROWDED_WORKERS || undefined}>
-    {workers.map(({ rank, at: position, gradient, direction }) => (
+    {workers.map(({ rank, at, gradient, direction }) => (
       <g key={rank}>
-        <Arrow kind="gradient" origin={position} vector={gradient} color={getWorkerColor(rank)} />
-        <Arrow kind="direction" origin={position} vector={direction} color={getWorkerColor(rank)} />
+        <Arrow kind="gradient" origin={at} vector={gradient} color={getWorkerColor(rank)} />
+        <Arrow kind="direction" origin={at} vector={direction} color={getWorkerColor(rank)} />
         <WorkerMarkers
           rank={rank}
-          points={[position]}
+          points={[at]}
           scale={workers.length > MAX_UNCROWDED_WORKERS ? 1 : 1.7}
         />
       </g>
@@ -114,9 +114,9 @@ export function Pull({ frame, maxDistance }: { frame: PullFrame; maxDistance: nu
     ? 0
     : MAX_RADIUS * Math.sqrt(frame.sketchedDistance / maxDistance)
   const arrowLength = frame.workers.length > MAX_UNCROWDED_WORKERS ? 38 : 52
-  const workers = frame.workers.map(({ rank, at: position, gradient, direction }) => ({
+  const workers = frame.workers.map(({ rank, at, gradient, direction }) => ({
     rank,
-    at: scalePlanePoint(position, radius, MAX_REACH - arrowLength),
+    at: scalePlanePoint(at, radius, MAX_REACH - arrowLength),
     /**
      * Gradients are drawn a little longer, so that they stay visible behind the bold directions.
      * The last argument limits an arrow's length.

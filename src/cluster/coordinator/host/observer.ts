@@ -68,11 +68,11 @@ export class RoomObserver {
     return this.lossReasons.get(this.weightsSender) ?? 'A tab is gone.'
   }
 
-  private collectReports({ run: runId, config }: RunStatus): Map<PeerId, WorkerReport> {
+  private collectReports({ run, config }: RunStatus): Map<PeerId, WorkerReport> {
     const reports = new Map<PeerId, WorkerReport>()
     for (const [id, uncheckedValue] of this.room.reports) {
       const report = readReport(uncheckedValue)
-      if (report?.run !== runId) continue
+      if (report?.run !== run) continue
       const { beyond: stepPastPause, pausedAt } = report
       const isWithinRunLength = Math.max(stepPastPause, pausedAt ?? 0) <= config.steps
       reports.set(
@@ -129,7 +129,7 @@ export class RoomObserver {
     }
   }
 
-  private listCandidates({ run: runId, config, workers }: RunStatus): Candidate[] {
+  private listCandidates({ run, config, workers }: RunStatus): Candidate[] {
     const state = this.room.getState()
     const { latecomers: admitsLatecomers, assignment } = readRoomPlan(state)
     if (!admitsLatecomers) return []
@@ -139,7 +139,7 @@ export class RoomObserver {
       if (!isAvailable || assignment.sitOut.includes(id) || !this.fields.hasDataFor(config, about))
         return []
       const { before: workerBeforeReload } = about
-      if (workerBeforeReload?.run !== runId) {
+      if (workerBeforeReload?.run !== run) {
         const staysOut = about.onlyReads || declinesRun(about, config.dataset)
         return staysOut ? [] : [{ id, name, worker: null }]
       }

@@ -41,8 +41,8 @@ export function CheckCard() {
       <div ref={topAnchor} />
       {problems.length > 0 && (
         <ul className="problem" role="alert">
-          {problems.map(({ file: fileName, message }) => (
-            <li key={fileName}>{texts.refused(fileName, message)}</li>
+          {problems.map(({ file, message }) => (
+            <li key={file}>{texts.refused(file, message)}</li>
           ))}
         </ul>
       )}

@@ -307,7 +307,7 @@ describe('the check', () => {
       handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] }),
     ]
     expect(
-      groupSubmissions(files).map(({ submissions: files }) => files.map(({ student }) => student)),
+      groupSubmissions(files).map(({ submissions }) => submissions.map(({ student }) => student)),
     ).toEqual([['Ada', 'Cy'], ['Bo']])
     expect(files.map((file) => countAnswers(file).answeredCount)).toEqual([1, 1, 0])
   })

@@ -119,5 +119,5 @@ async function* extractPages(file: File, depth = 0): AsyncGenerator<File | Probl
 
 const isArchive = ({ name }: Pick<File, 'name'>) => /\.zip$/i.test(name)
 
-const getSubmissionKey = ({ fileName: file, student, writtenAt }: Submission) =>
-  JSON.stringify([file, student, writtenAt])
+const getSubmissionKey = ({ fileName, student, writtenAt }: Submission) =>
+  JSON.stringify([fileName, student, writtenAt])

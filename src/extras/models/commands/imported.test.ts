@@ -136,8 +136,8 @@ it('the library takes the bytes of the file, and begins with the weights that th
 })
 
 it('the command and the sweep that repeat a run name the file, and not the graph', async () => {
-  const { settings, detectedValues: found } = await importOnnxFile(vit, '0.5/0.25')
-  const { config } = resolveConfig(settings, { detectedValues: found })
+  const { settings, detectedValues } = await importOnnxFile(vit, '0.5/0.25')
+  const { config } = resolveConfig(settings, { detectedValues })
   expect(buildRepeatCommand({ config })).toEqual({
     words: ['simulate', '--model', 'vit.good.onnx', '--normalization=0.5/0.25'],
     note: expect.stringContaining('path of its file'),
@@ -148,11 +148,11 @@ it('the command and the sweep that repeat a run name the file, and not the graph
 })
 
 it('--config brings the normalization of its run', async () => {
-  const { settings, detectedValues: found } = await importOnnxFile(vit, 'imagenet')
+  const { settings, detectedValues } = await importOnnxFile(vit, 'imagenet')
   const config = path.join(folder, 'config.json')
   await writeFile(
     config,
-    JSON.stringify(toStoredConfig(resolveConfig(settings, { detectedValues: found }).config)),
+    JSON.stringify(toStoredConfig(resolveConfig(settings, { detectedValues }).config)),
   )
   expect((await importModelFromFlags({ model: vit, config }))?.settings).toEqual(settings)
 })

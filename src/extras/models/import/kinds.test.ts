@@ -37,7 +37,7 @@ async function notesOf(name: string, options?: Partial<ImportOptions>) {
 
 /** The state_dict after a few steps, and the names of the tensors that have changed. */
 async function trained(name: string, more: object = {}) {
-  const { settings, detectedValues: found, buildInitialModel } = await open(name)
+  const { settings, detectedValues, buildInitialModel } = await open(name)
   const short = {
     workers: 3,
     steps: 4,
@@ -46,7 +46,7 @@ async function trained(name: string, more: object = {}) {
     testImages: 10,
     weightDecay: 0.1,
   }
-  const { config } = resolveConfig({ ...settings, ...short, ...more }, { detectedValues: found })
+  const { config } = resolveConfig({ ...settings, ...short, ...more }, { detectedValues })
   let weights: Float32Array = new Float32Array()
   const [backend, saved] = [
     await getTargetBackend('simd'),

@@ -172,8 +172,8 @@ export class WeightsRelay {
   private serveRequests(): void {
     if (!this.transfer) return
     const { weights, receivedBytes } = this.transfer
-    for (const [requester, { run: runId, offset }] of this.requests) {
-      if (runId !== this.transfer.runId || offset >= receivedBytes) continue
+    for (const [requester, { run, offset }] of this.requests) {
+      if (run !== this.transfer.runId || offset >= receivedBytes) continue
       const chunk = new Uint8Array(HEADER_BYTES + Math.min(CHUNK_BYTES, receivedBytes - offset))
       new DataView(chunk.buffer).setUint32(0, offset, true)
       chunk.set(

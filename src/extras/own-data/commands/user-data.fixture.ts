@@ -13,14 +13,15 @@ export async function prepareRunFromFlags(flags: Record<string, unknown>, earlie
     return files && toUserDataFiles(files)
   }
   const extras = { commands: [{ findData }], data: [], room: [] }
-  const {
-    userData: user,
-    config,
-    notes,
-  } = await resolveRunSettings(extras, { ...flags, dryRun: true }, {}, earlier)
-  if (!user) throw new Error(`${flags.dataset} names no files`)
+  const { userData, config, notes } = await resolveRunSettings(
+    extras,
+    { ...flags, dryRun: true },
+    {},
+    earlier,
+  )
+  if (!userData) throw new Error(`${flags.dataset} names no files`)
   return {
-    ...(user as PartitionedUserData & PartitionedExamples),
+    ...(userData as PartitionedUserData & PartitionedExamples),
     ...(files as unknown as UserFiles),
     config,
     notes,

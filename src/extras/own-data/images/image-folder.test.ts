@@ -10,9 +10,9 @@ import {
 /** Returns the paths of the pictures in each class. */
 const classesOf = (pictures: string[]) =>
   Object.fromEntries(
-    findClassesInFolders(pictures).classes.map(({ name, positions: own }) => [
+    findClassesInFolders(pictures).classes.map(({ name, positions }) => [
       name,
-      own.map((position) => pictures[position]),
+      positions.map((position) => pictures[position]),
     ]),
   )
 

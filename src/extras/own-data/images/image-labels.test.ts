@@ -6,19 +6,15 @@ const sideFiles = (files: Record<string, string>) =>
 
 /** Returns the images of each class, and what the user is told. */
 async function classesOf(pictures: string[], files: Record<string, string> = {}) {
-  const {
-    classes,
-    unclassifiedPositions: outside,
-    notes,
-  } = await findClasses(pictures, sideFiles(files))
+  const { classes, unclassifiedPositions, notes } = await findClasses(pictures, sideFiles(files))
   return {
     classes: Object.fromEntries(
-      classes.map(({ name, positions: own }) => [
+      classes.map(({ name, positions }) => [
         name,
-        own.map((position) => pictures[position]).join(),
+        positions.map((position) => pictures[position]).join(),
       ]),
     ),
-    outside: outside.map((position) => pictures[position]),
+    outside: unclassifiedPositions.map((position) => pictures[position]),
     notes,
   }
 }

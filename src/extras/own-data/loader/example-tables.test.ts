@@ -23,8 +23,8 @@ it.each([
   ['wine', 178, 3],
   ['breast-cancer', 569, 2],
 ])('the example %s is read without a guess, and has its classes', async (name, rows, classes) => {
-  const [{ loadFile: file, label }] = exampleTables.filter((example) => example.name === name)
-  const table = await readTable(await file(), name)
+  const [{ loadFile, label }] = exampleTables.filter((example) => example.name === name)
+  const table = await readTable(await loadFile(), name)
   expect(table).toMatchObject({ rows, notes: [] })
   expect(agreeOnLayoutLocally([table], { label }).layout).toMatchObject({
     rows,
@@ -35,8 +35,8 @@ it.each([
 it('each synthetic hospital scores better with federated training than alone', {
   timeout: 120_000,
 }, async () => {
-  const [{ loadFile: file, label, owners = '' }] = exampleTables
-  const table = await readTable(await file(), 'hospitals')
+  const [{ loadFile, label, owners = '' }] = exampleTables
+  const table = await readTable(await loadFile(), 'hospitals')
   const parts = splitTableByOwner(table, createNameLookup(table.columns)(owners) as Column, [
     'City',
     'Hillside',

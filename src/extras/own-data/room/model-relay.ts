@@ -73,11 +73,11 @@ export class ModelRelay {
    * Returns the tab that should send the model to the host. A tab that did not train is chosen only
    * if all workers have left.
    */
-  private findSender({ run: runId, roster }: RunStatus): PeerId | undefined {
+  private findSender({ run, roster }: RunStatus): PeerId | undefined {
     const tabs = this.room.getState().tabs.map(({ id }) => id)
     const workers = tabs.filter((id) => roster.members.includes(id))
     return (workers.length > 0 ? workers : tabs).find(
-      (id) => this.getAnnouncement(id)?.run === runId && this.getAnnouncement(id)?.has,
+      (id) => this.getAnnouncement(id)?.run === run && this.getAnnouncement(id)?.has,
     )
   }
 
@@ -102,8 +102,8 @@ export class ModelRelay {
     if (this.runStatus) this.storeModel(this.runStatus, file)
   }
 
-  private storeModel({ run: runId }: RunStatus, file: ArrayBuffer): void {
-    this.modelFile = { runId, file }
+  private storeModel({ run }: RunStatus, file: ArrayBuffer): void {
+    this.modelFile = { runId: run, file }
     this.servedTabs.clear()
     this.distribute()
   }

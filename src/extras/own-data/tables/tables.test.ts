@@ -98,8 +98,8 @@ describe('several tables', () => {
   })
 
   it('are matched in any column order and letter case, and mismatched columns are reported with their owners', () => {
-    const { selection: wanted, leftOut } = fitOf([ada, ben], { label: 'Ill' })
-    expect(wanted).toEqual({
+    const { selection, leftOut } = fitOf([ada, ben], { label: 'Ill' })
+    expect(selection).toEqual({
       version: 2,
       label: { name: 'ill', kind: 'category', categories: ['0', '1', '2'] },
       columns: [

@@ -14,13 +14,13 @@ const digits = [...'0123456789']
 
 /** The probability of each code of two digits, computed without any shortcut. */
 async function probabilities(): Promise<Map<string, number>> {
-  const { runner, parameters: at, dispose } = await openModelOnCpu(trained)
+  const { runner, parameters, dispose } = await openModelOnCpu(trained)
   const next = async (text: string) => {
     const seen = tokenize(text)
     const images = new Float32Array(runner.model.positions)
     images.set(seen)
     const logits = await runner.logits(
-      at,
+      parameters,
       { images, labels: new Uint8Array(images.length) },
       'evaluation',
     )

@@ -97,7 +97,7 @@ export const clientDriftLesson: LessonInput = {
       panels: ['angles', 'pull'],
       watch:
         'the bold arrows, and the angle between them: the blue line in the chart. Compare very different shards with nearly even ones.',
-      seen: 'With very different shards, the number is about 0.4 on average: much of what a worker does alone is not what the others do. With nearly even shards, it is about 0.7.',
+      seen: 'With very different shards, the angle is 86 to 89° on average: what a worker does alone is almost unrelated to what the others do. With nearly even shards, it is 74 to 80°. It stays that large because every mini-batch is random.',
       axis: 'steps',
       trials: [
         { label: 'Very different shards', config: { ...configureDSum(24), evaluateEvery: 12 } },
@@ -128,7 +128,7 @@ export const clientDriftOnCifar = createCifarEdition(clientDriftLesson, {
       seen: '38 to 41 % instead of 29 to 36 %, for the same 1.1 MB. Averaging after every step is still better, at 44 %, because even with similar data, random mini-batches make workers drift a little.',
     },
     {
-      seen: 'With very different shards, the number is about 0.3 on average: most of what a worker does alone is not what the others do. With nearly even shards, it is twice as high.',
+      seen: 'With very different shards, the angle is 89 to 92° on average: what a worker does alone is unrelated to what the others do. With nearly even shards, it is only a little smaller, at 84 to 87°, because every mini-batch is random.',
     },
   ],
   conclusion:

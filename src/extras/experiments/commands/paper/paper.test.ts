@@ -34,7 +34,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   const make = (scale: Scale) => {
     const plan = planClaim(claim, scale, SEEDS)
     const { rows } = plan
-    const { speedups, comparisonResults: compared } = evaluateClaim(claim, {
+    const { speedups, comparisonResults } = evaluateClaim(claim, {
       table: rows as unknown as SweepSummary['table'],
       runs: [],
     })
@@ -43,7 +43,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
         [trial, ...runs].map(({ key }) => key),
       ),
       rows,
-      comparisons: compared.map(({ comparison }) => comparison),
+      comparisons: comparisonResults.map(({ comparison }) => comparison),
       speedups: speedups.map(({ test }) => test),
       seeds: rows[0].candidates[0].runs.map(({ settings }) => settings.seed),
       published: listBenchmarkRows(claim, {

@@ -158,7 +158,7 @@ function findPlannedConfigs(plan: SweepPlan, { runs }: SweepSummary): Map<string
 function formatBenchmarks(benchmarks: readonly (ReportedSweep & { claim: Claim })[]): string {
   const rows = benchmarks.flatMap(({ claim, summary }) =>
     listBenchmarkRows(claim, summary)
-      .filter(({ runCount: seeds }) => seeds > 0)
+      .filter(({ runCount }) => runCount > 0)
       .map((benchmarkRow) => [
         claim.paper,
         ...formatBenchmarkCells(benchmarkRow),

@@ -42,18 +42,16 @@ const read = async (
   flags: Record<string, string>,
   earlier?: Parameters<typeof openFolderDataset>[1],
 ) => {
-  const {
-    config,
-    shards,
-    source,
-    buildRunFiles: filesOf,
-  } = await prepareRunFromFlags({ dataset: `folder:${folder}`, ...flags }, earlier)
+  const { config, shards, source, buildRunFiles } = await prepareRunFromFlags(
+    { dataset: `folder:${folder}`, ...flags },
+    earlier,
+  )
   return {
     config,
     pictures: shards,
     lines: source.notes.filter((note) => !note.startsWith('Cropped')),
     notes: source.notes,
-    files: filesOf?.(config),
+    files: buildRunFiles?.(config),
   }
 }
 

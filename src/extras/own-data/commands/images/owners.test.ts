@@ -12,7 +12,7 @@ const table = path.join(folder, 'owners.csv')
 async function read(content: string | Buffer, known: readonly string[] = files) {
   writeFileSync(table, content)
   return Object.fromEntries(
-    (await readOwners(table, known, 128)).map(({ name, positions: pictures }) => [name, pictures]),
+    (await readOwners(table, known, 128)).map(({ name, positions }) => [name, positions]),
   )
 }
 

@@ -22,12 +22,8 @@ const mia = createShownTab('a', 0, { name: 'Mia', pictures })
 const room = { ...createShownRoom([mia, createShownTab('b', 1), createShownTab('c', 2)]), classes }
 
 const sentence = (state: Parameters<typeof buildCardContent>[0]) => {
-  const {
-    name,
-    taughtClassNames: taught,
-    otherWorkerCount: others,
-  } = buildCardContent(state, model, shown)
-  return teachTexts.card.taught(name, taught, others)
+  const { name, taughtClassNames, otherWorkerCount } = buildCardContent(state, model, shown)
+  return teachTexts.card.taught(name, taughtClassNames, otherWorkerCount)
 }
 
 it('the result card has the prediction, this tab’s classes and the number of other workers', () => {

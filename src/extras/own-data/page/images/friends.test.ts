@@ -20,7 +20,7 @@ const own = createShownTab('a', 0, { pictures: [{ key: 'fish', count: 5 }] })
 const room = { ...createShownRoom([own]), classes }
 
 it('a tab that is alone gets a simulated friend for each class of which it has no images', () => {
-  expect(listSimulatedFriends(room).map(({ className: draws }) => draws)).toEqual(['Sun', 'House'])
+  expect(listSimulatedFriends(room).map(({ className }) => className)).toEqual(['Sun', 'House'])
   expect(checkTeachingReadiness(room)).toMatchObject({ workers: 3, blocker: null })
   const begun = { ...own, pictures: [{ key: 'fish', count: 4 }] }
   expect(
@@ -32,7 +32,7 @@ it('a tab that is alone gets a simulated friend for each class of which it has n
   )
   const drewSun = { ...own, pictures: [...own.pictures, { key: 'sun', count: 1 }] }
   expect(
-    listSimulatedFriends({ ...room, tabs: [drewSun] }).map(({ className: draws }) => draws),
+    listSimulatedFriends({ ...room, tabs: [drewSun] }).map(({ className }) => className),
   ).toEqual(['House'])
   expect(listSimulatedFriends({ ...room, tabs: [own, createShownTab('b', 1)] })).toEqual([])
   // Every object has this property.

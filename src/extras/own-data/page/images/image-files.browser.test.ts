@@ -46,9 +46,9 @@ it('reads truncated JPEG files as far as they go', async () => {
     part('a third.jpg', jpeg.size / 3),
     part('nothing.jpg', 2),
   ]
-  const { pictures, leftOut, truncatedFiles: cutOff } = await readDroppedImages(files)
+  const { pictures, leftOut, truncatedFiles } = await readDroppedImages(files)
   expect(pictures.map(({ path }) => path)).toEqual(['whole.jpg', 'without end.jpg'])
-  expect(cutOff).toEqual(['without end.jpg'])
+  expect(truncatedFiles).toEqual(['without end.jpg'])
   expect(leftOut).toEqual([
     { file: 'a third.jpg', reason: 'cut off' },
     { file: 'nothing.jpg', reason: 'no image' },

@@ -250,10 +250,10 @@ function restoreModels(storedModels: StoredModels): void {
  * Shows this tab's model and the average of all models, which its worker reports at each
  * evaluation.
  */
-function showReportedModels({ runId: id, models }: ReturnType<typeof useInsight.getState>): void {
+function showReportedModels({ runId, models }: ReturnType<typeof useInsight.getState>): void {
   const { run } = useLab.getState()
   const latestModels = [...models.values()].at(-1)
-  if (!latestModels || run?.id !== id || run.config.dataset !== 'own') return
+  if (!latestModels || run?.id !== runId || run.config.dataset !== 'own') return
   useTaughtModels.setState({
     models: {
       together: buildShownModel(run, latestModels.averaged),
