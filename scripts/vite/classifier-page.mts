@@ -6,6 +6,14 @@ import { checks } from './bundler-options.mts'
 
 export const CLASSIFIER = 'src/extras/own-data/inference/classifier/classifier.html'
 
+/** The CPU backend needs Comlink only to call helper threads, and this page has none. */
+const withoutComlink: Plugin = {
+  name: 'tabswarm-without-comlink',
+  enforce: 'pre',
+  resolveId: (id) => (id === 'comlink' ? '\0comlink' : null),
+  load: (id) => (id === '\0comlink' ? 'export let transfer, wrap' : null),
+}
+
 /**
  * classifier.html as one file, for people to take along: opened from a disk, a page can load no
  * others. A policy or a chunk of its own would be in the way, so it is not one of `pages`.
@@ -21,6 +29,7 @@ export function classifierPage(): Plugin {
         configFile: false,
         logLevel: 'warn',
         publicDir: false,
+        plugins: [withoutComlink],
         build: {
           write: false,
           target: 'es2022',

@@ -22,7 +22,7 @@ it.each(methods)(
     const small = { ...referenceSetup, dimension: 27_247, topK: 272 }
     const [measured, bytes] = [
       await measureBytesPerStep(definition, backend, small),
-      evaluateBytesFormula(definition.bytesPerStep, small),
+      evaluateBytesFormula(definition.bytesPerStepFormula, small),
     ]
     if (definition.compressors === 0) expect(measured).toBe(bytes)
     else {
@@ -45,10 +45,10 @@ it('evaluates byte formulas with implicit multiplication and the usual precedenc
 
 it('docs/reference/algorithms.md has a section for each algorithm, with what it sends', async () => {
   const page = await docs('reference/algorithms.md')
-  for (const { id, title, goodFor, whatIsSent, bytesPerStep } of algorithms) {
+  for (const { id, title, goodFor, whatIsSent, bytesPerStepFormula } of algorithms) {
     expect(page).toContain(`## ${title}: \`${id}\`\n\n${goodFor}.\n`)
     expect(page).toContain(whatIsSent)
-    expect(page).toContain(bytesPerStep)
+    expect(page).toContain(bytesPerStepFormula)
   }
 })
 

@@ -26,7 +26,7 @@ export const referenceSetup = {
   topK: 2_725,
 }
 
-/** Returns the values of the variables that an algorithm's formula `bytesPerStep` may use. */
+/** Returns the values of the variables that an algorithm's `bytesPerStepFormula` may use. */
 const getFormulaVariables = ({
   dimension,
   topK,

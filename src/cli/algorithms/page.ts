@@ -98,7 +98,7 @@ The mixing matrix is computed again, and all continue from the furthest step. A 
 
 ### Asynchronous gossip
 
-[Bounded staleness](communication.md#asynchronous-gossip) works with ${listTitlesWhere(({ onStaleVectors }) => onStaleVectors)}.
+[Bounded staleness](communication.md#asynchronous-gossip) works with ${listTitlesWhere(({ staleVectorsNote }) => staleVectorsNote)}.
 
 ### Local optimizers
 
@@ -160,13 +160,13 @@ async function renderSection(
     reconstructedFrom,
     whatIsSent,
     whenMembersChange,
-    bytesPerStep,
+    bytesPerStepFormula,
     partners,
     topologies,
   } = definition
   const formatMegabytes = (bytes: number) => `${(bytes / 1e6).toFixed(3)} MB`
   const [computedBytesText, measuredBytesText] = [
-    evaluateBytesFormula(bytesPerStep),
+    evaluateBytesFormula(bytesPerStepFormula),
     await measureBytesPerStep(definition, backend),
   ].map(formatMegabytes)
   const sourceFile = MUON_PRESET_IDS.includes(id) ? 'muon-presets.ts' : `${id}.ts`
@@ -174,7 +174,7 @@ async function renderSection(
   const measuredText =
     measuredBytesText === computedBytesText ? '' : `, measured ${measuredBytesText}`
   const bytesText =
-    partners === 'nobody' ? '' : ` ${bytesPerStep}: ${computedBytesText}${measuredText}.`
+    partners === 'nobody' ? '' : ` ${bytesPerStepFormula}: ${computedBytesText}${measuredText}.`
   const sharedFields = fields.filter((field) => sharedFieldByKey.has(getSharingKey(field)))
   const ownFields = fields.filter((field) => !sharedFields.includes(field))
   return [

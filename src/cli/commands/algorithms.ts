@@ -83,8 +83,8 @@ function describeAlgorithm({
   goodFor,
   whatIsSent,
   topologies,
-  onTimeVaryingTopologies,
-  onStaleVectors,
+  timeVaryingTopologyNote,
+  staleVectorsNote,
   maxWorkers,
 }: AlgorithmDefinition): string {
   const flags = listHyperparameterHelp(id)
@@ -95,8 +95,8 @@ function describeAlgorithm({
     ...(reconstructedFrom ? [`Reconstructed from ${reconstructedFrom}`] : []),
     whatIsSent,
     ...(topologies ? [`Runs on: ${topologies.names.join(', ')}. ${topologies.reason}`] : []),
-    ...(onTimeVaryingTopologies ? [`On time-varying topologies: ${onTimeVaryingTopologies}`] : []),
-    ...(onStaleVectors ? [`With stale vectors: ${onStaleVectors}`] : []),
+    ...(timeVaryingTopologyNote ? [`On time-varying topologies: ${timeVaryingTopologyNote}`] : []),
+    ...(staleVectorsNote ? [`With stale vectors: ${staleVectorsNote}`] : []),
     ...(maxWorkers
       ? [`Takes at most ${maxWorkers} ${maxWorkers === 1 ? 'worker' : 'workers'}`]
       : []),

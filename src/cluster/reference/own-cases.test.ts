@@ -95,9 +95,9 @@ async function caseOf(
 }
 
 /** The graphs on which a method is tried. */
-function graphsFor({ id, partners, onTimeVaryingTopologies }: AlgorithmDefinition): Graph[] {
+function graphsFor({ id, partners, timeVaryingTopologyNote }: AlgorithmDefinition): Graph[] {
   if (partners !== 'neighbors') return ['complete']
-  return onTimeVaryingTopologies && !keepsCopies.includes(id) ? ['ring', ...graphs] : ['ring']
+  return timeVaryingTopologyNote && !keepsCopies.includes(id) ? ['ring', ...graphs] : ['ring']
 }
 
 const cases = boxed.flatMap((definition) =>

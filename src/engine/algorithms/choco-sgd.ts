@@ -22,7 +22,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1902.00340',
   whatIsSent:
     'The compressed change of the model since it was last sent, to every neighbor after every step.',
-  bytesPerStep: '8k deg',
+  bytesPerStepFormula: '8k deg',
   pseudocode: () => `
       x = x - eta g
       c = compress(x - h)
@@ -31,7 +31,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x + gamma (n - h)`,
   whenMembersChange: 'All public copies restart from the mean model.',
   partners: 'neighbors',
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'It mixes as exactly as on a fixed graph. A worker keeps one vector per neighbor it has met: a copy of that neighbor’s public model. When two meet again, each sends what the other has missed.',
   takesOptimizer: true,
   lacksMomentum: true,

@@ -26,7 +26,7 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2007.13221',
   whatIsSent:
     'The compressed momentum step after every step, and the compressed residual every H steps.',
-  bytesPerStep: '8k (N-1) (1 + 1/H)',
+  bytesPerStepFormula: '8k (N-1) (1 + 1/H)',
   pseudocode: ({ nesterov }) => `
       m = beta m + g,  p = eta ${formatStepDirection('m', nesterov)}
       r = p - C2(p)

@@ -19,15 +19,15 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Lin et al. (2021), DSGDm and DSGDm-N',
   arxiv: '2102.04761',
   whatIsSent: 'The model to every neighbor after every step; the momentum stays.',
-  bytesPerStep: '4D deg',
+  bytesPerStepFormula: '4D deg',
   pseudocode: ({ nesterov }) => `
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}
       x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors:
+  staleVectorsNote:
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,

@@ -16,13 +16,13 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Lian et al. (2017)',
   arxiv: '1705.09056',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStep: '4D deg',
+  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       x = x - eta g
       x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'The mean model follows SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors:
+  timeVaryingTopologyNote: 'The mean model follows SGD on the mean gradient, as on a fixed graph.',
+  staleVectorsNote:
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   takesOptimizer: true,
   lacksMomentum: true,

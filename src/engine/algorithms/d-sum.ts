@@ -28,15 +28,15 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom:
     'a third party’s summary of the paper and the serial method that it generalizes (Yan et al. 2018)',
   whatIsSent: 'The model to every neighbor every K steps; with “mix momentum” also the momentum.',
-  bytesPerStep: '4D deg / K',
+  bytesPerStepFormula: '4D deg / K',
   // The pseudocode that the dashboard shows. A test runs it against `create`.
   pseudocode: ({ mixMomentum }) => `
       m = beta m + g
       x = x - eta (s g + (1 - s (1 - beta)) m)
       every K steps:  x = mix(x)${mixMomentum ? ', m = mix(m)' : ''}`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
-  onStaleVectors:
+  timeVaryingTopologyNote: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
+  staleVectorsNote:
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   // It compresses nothing itself, but a run may compress these vectors for it.
   compressors: 0,

@@ -24,7 +24,7 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1712.01887',
   whatIsSent:
     'The compressed sum of the local momenta since each entry was last sent, after every step.',
-  bytesPerStep: '8k (N-1)',
+  bytesPerStepFormula: '8k (N-1)',
   pseudocode: ({ masking }) => `
       u = beta u + g
       v = v + u

@@ -14,7 +14,7 @@ export const dpa1g: typeof dpa = {
   goodFor: 'DPA with half the bytes',
   whatIsSent:
     'One vector to every neighbor after every step: four times the fast iterate, then the model.',
-  bytesPerStep: '4D deg',
+  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       g, y and u as in DPA           except in every fifth step
       x = (1 - a) x + a y

@@ -71,7 +71,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   url: 'https://openreview.net/forum?id=8Tew0zEsuF',
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The fast iterate and then the model to every neighbor after every step.',
-  bytesPerStep: '8D deg',
+  bytesPerStepFormula: '8D deg',
   pseudocode: () => `
       g = grad(b y + (1 - b) x)      b falls from ${B_SCHEDULE.from} to ${B_SCHEDULE.to} in the first ${100 * B_SCHEDULE.share} % of the run
       y' = mix(y - eta (beta u + g))
@@ -87,7 +87,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange:
     'The lead of the fast iterate over the model becomes its mean over the workers that stayed.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: REDUCED_PULL_NOTE,
+  timeVaryingTopologyNote: REDUCED_PULL_NOTE,
   recipe: { plain: { learningRate: 0.1 }, rateFactor: 8, schedule: 'constant' },
   compressors: 0,
   hyperparameters,

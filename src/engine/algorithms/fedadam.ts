@@ -63,7 +63,7 @@ export function defineAdaptiveAlgorithm(
     source: 'Reddi et al. (2021), Algorithm 2',
     arxiv: '2003.00295',
     whatIsSent: 'The model to every other worker every K steps.',
-    bytesPerStep: '4D (N-1) / K',
+    bytesPerStepFormula: '4D (N-1) / K',
     pseudocode: () => `
       x = x - eta g
       every K steps:

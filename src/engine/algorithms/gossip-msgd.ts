@@ -20,15 +20,15 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Yu, Jin, Yang (2019), Algorithm 2',
   arxiv: '1905.03817',
   whatIsSent: 'The model and the momentum to every neighbor after every step.',
-  bytesPerStep: '8D deg',
+  bytesPerStepFormula: '8D deg',
   pseudocode: ({ option }) => `
       u = beta u + g
       x = x - eta ${formatStepDirection('u', option === 'nesterov')}
       u = mix(u), x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors:
+  staleVectorsNote:
     'Late models and momenta pull their means back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,

@@ -22,14 +22,14 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Pu and Nedic (2021), adapt-then-combine form',
   arxiv: '1805.11454',
   whatIsSent: 'The model and the gradient tracker to every neighbor after every step.',
-  bytesPerStep: '8D deg',
+  bytesPerStepFormula: '8D deg',
   pseudocode: () => `
       v = v + g - g_before
       x = mix(x - eta v)
       v = mix(v)`,
   partners: 'neighbors',
   tracksSums: true,
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The trackers sum to the gradients for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   takesOptimizer: true,
   estimateLines: [

@@ -19,7 +19,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Liu et al. (2024)',
   arxiv: '2301.01313',
   whatIsSent: "The model and the round's mean step to every neighbor every K steps.",
-  bytesPerStep: '8D deg / K',
+  bytesPerStepFormula: '8D deg / K',
   pseudocode: () => `
       x = x - eta (g + c)
       every K steps:
@@ -28,7 +28,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = mix(x_start) - K eta_mean mix(z)`,
   partners: 'neighbors',
   tracksSums: true,
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   lacksMomentum: true,
   compressors: 0,

@@ -15,7 +15,7 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Seeing what workers learn without each other',
   source: 'no communication: one end of every comparison',
   whatIsSent: 'Nothing.',
-  bytesPerStep: '0',
+  bytesPerStepFormula: '0',
   pseudocode: ({ nesterov }) => `
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}`,

@@ -18,14 +18,14 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
   source: 'Takezawa et al. (2022)',
   arxiv: '2209.15505',
   whatIsSent: 'The model and the momentum tracker to every neighbor after every step.',
-  bytesPerStep: '8D deg',
+  bytesPerStepFormula: '8D deg',
   pseudocode: () => `
       u = beta u + g
       x = mix(x) - eta (u - c)
       c = mix(c - u) + u`,
   partners: 'neighbors',
   tracksSums: true,
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
   hyperparameters,

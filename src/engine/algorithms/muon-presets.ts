@@ -75,7 +75,7 @@ export const gtMuon: Preset = {
       ...muonEquations,
     ],
   }),
-  onTimeVaryingTopologies: 'The trackers sum to the gradients for any sequence of matrices.',
+  timeVaryingTopologyNote: 'The trackers sum to the gradients for any sequence of matrices.',
 }
 
 /**

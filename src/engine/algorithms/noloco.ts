@@ -30,7 +30,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the authors’ code',
   whatIsSent:
     'The model to every neighbor every K steps; with random-matching, that is one other worker.',
-  bytesPerStep: '4D deg / K',
+  bytesPerStepFormula: '4D deg / K',
   pseudocode: () => `
       m = beta m + g
       x = x - eta m
@@ -39,7 +39,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = x_start + u`,
   whenMembersChange: 'The current round begins again.',
   partners: 'neighbors',
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
   takesOptimizer: true,
   compressors: 0,

@@ -28,14 +28,14 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2601.01493',
   reconstructedFrom: 'summaries by others',
   whatIsSent: 'The model to every neighbor every K steps, while the next K steps are computed.',
-  bytesPerStep: '4D deg / K',
+  bytesPerStepFormula: '4D deg / K',
   pseudocode: () => `
       m = beta m + g
       x = x - eta m
       every K steps:  x = x - x_start + mix(x_start)`,
   whenMembersChange: 'The current round ends without mixing.',
   partners: 'neighbors',
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   takesOptimizer: true,
   compressors: 0,

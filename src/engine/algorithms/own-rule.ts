@@ -48,11 +48,11 @@ export const ownRule: OwnRule = {
   goodFor: 'A custom update that you type, as a paper prints it',
   source: 'Typed, not from a paper',
   whatIsSent: 'What its lines mix or average.',
-  bytesPerStep: '4D deg / K',
+  bytesPerStepFormula: '4D deg / K',
   pseudocode: ({ rule }) => rule,
   whenMembersChange: 'All vectors except the models begin again, as at the start.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'Whether it suits changing neighbors depends on its lines.',
+  timeVaryingTopologyNote: 'Whether it suits changing neighbors depends on its lines.',
   compressors: 0,
   hyperparameters,
   // A rule that communicates in every step has rounds of one step.

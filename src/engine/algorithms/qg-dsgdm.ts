@@ -26,14 +26,14 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Lin et al. (2021)',
   arxiv: '2102.04761',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStep: '4D deg',
+  bytesPerStepFormula: '4D deg',
   pseudocode: ({ nesterov }) => `
       m = beta h + g
       x' = mix(x - eta ${formatStepDirection('m', nesterov)})
       h = mu h + (1 - mu) (x - x') / eta
       x = x'`,
   partners: 'neighbors',
-  onTimeVaryingTopologies:
+  timeVaryingTopologyNote:
     'The momentum follows the movement of the mixed model, whichever neighbors it was mixed with.',
   compressors: 0,
   hyperparameters,

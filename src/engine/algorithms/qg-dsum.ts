@@ -24,14 +24,14 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Strongly non-IID shards, and few messages',
   source: 'The lab’s own: D-SUM (Du, Cheng, Ni 2024) with quasi-global momentum (Lin et al. 2021)',
   whatIsSent: 'The model to every neighbor every K steps.',
-  bytesPerStep: '4D deg / K',
+  bytesPerStepFormula: '4D deg / K',
   pseudocode: (_, pull) => `
       x = x - eta (s g + (1 - s (1 - beta)) (beta m + g))
       every K steps:
         m = beta m + g_mean + ${formatPullFactor(pull)}(x - mix(x)) / (K eta_mean)
         x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: REDUCED_PULL_NOTE,
+  timeVaryingTopologyNote: REDUCED_PULL_NOTE,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,

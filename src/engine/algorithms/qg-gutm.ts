@@ -31,7 +31,7 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2305.04792',
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStep: '4D deg',
+  bytesPerStepFormula: '4D deg',
   pseudocode: (_, pull) => `
       v = beta m + g + mu c
       u = x - eta v
@@ -41,7 +41,7 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
       c = v - g + p + beta p_before`,
   whenMembersChange: 'Each worker keeps its momentum, and its correction restarts at zero.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: REDUCED_PULL_NOTE,
+  timeVaryingTopologyNote: REDUCED_PULL_NOTE,
   recipe: { plain: { learningRate: 0.0125, schedule: 'linear' }, rateFactor: 0.5 },
   compressors: 0,
   compressible: ['model'],

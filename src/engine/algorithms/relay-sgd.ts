@@ -18,7 +18,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Vogels et al. (2021)',
   arxiv: '2110.04175',
   whatIsSent: 'A sum of models to every neighbor on the tree after every step.',
-  bytesPerStep: '8D (N-1) / N',
+  bytesPerStepFormula: '8D (N-1) / N',
   pseudocode: () => `
       x = x - eta g
       send j:  x + the sums received in the previous step from the neighbors other than j, with the count of models in it

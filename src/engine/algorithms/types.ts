@@ -195,7 +195,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * entries that a compressor keeps; N: workers; deg: neighbors of each; K: steps per round; H:
    * steps between resets. A test compares this with what is sent.
    */
-  bytesPerStep: string
+  bytesPerStepFormula: string
   /**
    * Returns the pseudocode of a worker, in the notation of `engine/rules`. Hyperparameters appear
    * under their names, and localSteps as K. A test runs it against `create`.
@@ -220,13 +220,13 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * One sentence: what remains true when neighbors change from round to round. Only for algorithms
    * that exchange with neighbors and allow such graphs.
    */
-  onTimeVaryingTopologies?: string
+  timeVaryingTopologyNote?: string
   /**
    * One sentence: what remains true when a worker mixes with vectors that its neighbors sent some
    * rounds ago. Absent if old vectors would permanently break what the algorithm keeps across
    * workers: corrections that sum to zero, copies of neighbors, memory of the last round.
    */
-  onStaleVectors?: string
+  staleVectorsNote?: string
   /**
    * whether workers can take their own steps with Adam; absent: the algorithm says how a gradient
    * changes the model

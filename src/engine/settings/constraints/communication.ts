@@ -157,8 +157,8 @@ export const communicationConstraints: Constraint[] = [
   dropStrictlyIf(
     'maxStaleRounds',
     algorithmLacks(
-      ({ onStaleVectors }) => onStaleVectors,
-      `needs the vectors of all from the same round (these do not: ${listAlgorithmsWith('onStaleVectors')})`,
+      ({ staleVectorsNote }) => staleVectorsNote,
+      `needs the vectors of all from the same round (these do not: ${listAlgorithmsWith('staleVectorsNote')})`,
     ),
   ),
   refuseIf(
@@ -180,7 +180,7 @@ export const communicationConstraints: Constraint[] = [
   refuseIf(
     'participation',
     ({ participation, topology, graph, maxStaleRounds, algorithmDefinition }) => {
-      const { title, partners, onTimeVaryingTopologies, samplesWorkers } = algorithmDefinition
+      const { title, partners, timeVaryingTopologyNote, samplesWorkers } = algorithmDefinition
       if (participation === 1) return null
       if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
       if (partners === 'everybody')
@@ -188,7 +188,7 @@ export const communicationConstraints: Constraint[] = [
           !samplesWorkers &&
           `allowed: 1 with ${title}, which needs something from every worker in each round`
         )
-      if (!onTimeVaryingTopologies)
+      if (!timeVaryingTopologyNote)
         return `allowed: 1 with ${title}, which needs the same neighbors in every round`
       if (maxStaleRounds > 0)
         return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
