@@ -24,6 +24,8 @@ const needOtherRuns = [
   'datasetCopy',
   'source',
   'orderChecksum',
+  // This needs more test images than Shapes-10 has; engine/trainer/evaluation.test.ts checks it.
+  'averagedAccuracyOnSample',
   'view',
   'members',
   'message',
