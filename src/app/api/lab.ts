@@ -48,7 +48,7 @@ export {
   enterRoom,
   findProtectedActivity,
   generateRoomCode,
-  omitHomeRoom,
+  toRoomAddressUnlessHome,
 } from '../lab/room/home.ts'
 export { createInvitation, type Invitation } from '../lab/room/invitation.ts'
 export { LOCKED_CLASS_KEY } from '../lab/room/lock.ts'

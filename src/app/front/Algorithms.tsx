@@ -1,7 +1,8 @@
 /*
  * The start page's list of algorithms, each with the accuracy and the upload per worker that we
- * have measured for it. The `job` is the run that the start page offers, and α is the Dirichlet
- * parameter of its label skew.
+ * have measured for it in advance. The `job` is the run that the start page offers: `choice` holds
+ * the visitor's settings for it, and `choose` changes them. α is the Dirichlet parameter of its
+ * label skew.
  */
 
 import { findAlgorithm } from '../../engine/index.ts'
@@ -17,16 +18,16 @@ import {
 import { mainJobTexts as texts } from './texts.ts'
 import type { MainJobState } from './use-main-job.ts'
 
-const algorithms = Object.keys(texts.algorithms) as MainJobChoice['algorithm'][]
+const algorithmIds = Object.keys(texts.algorithms) as MainJobChoice['algorithm'][]
 
 export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
   // Another α changes the accuracy, but not what an algorithm sends.
-  const hasAccuracy = choice.alpha === MEASURED_ALPHA
-  const measuredRuns = algorithms.map((algorithm) =>
+  const isAlphaAsMeasured = choice.alpha === MEASURED_ALPHA
+  const measuredRuns = algorithmIds.map((algorithm) =>
     findMeasuredRun({ ...choice, algorithm, alpha: MEASURED_ALPHA }, DEFAULT_WORKERS),
   )
   const maxUploadBytes = Math.max(...measuredRuns.map((run) => run?.uploadBytes ?? 0))
-  const options = algorithms.map((algorithm, index) => {
+  const options = algorithmIds.map((algorithm, index) => {
     const run = measuredRuns[index]
     return {
       value: algorithm,
@@ -34,7 +35,7 @@ export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
       detail: texts.algorithms[algorithm],
       figures: run ? (
         <MeasuredFigures
-          accuracy={hasAccuracy ? run.accuracy : null}
+          accuracy={isAlphaAsMeasured ? run.accuracy : null}
           uploadBytes={run.uploadBytes}
           maxUploadBytes={maxUploadBytes}
         />
@@ -43,7 +44,8 @@ export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
       ),
     }
   })
-  const describeRuns = hasAccuracy ? texts.measuredWith : texts.measuredAtOtherAlpha
+  const { length: runLength } = choice
+  const describeMeasurement = isAlphaAsMeasured ? texts.measuredWith : texts.measuredAtOtherAlpha
   return (
     <>
       <div className="algorithms-head">
@@ -60,7 +62,7 @@ export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
         onChange={(algorithm) => choose({ algorithm })}
       />
       <p className="algorithms-note dim small">
-        {maxUploadBytes > 0 && describeRuns(choice.length, DEFAULT_WORKERS, MEASURED_ALPHA)}{' '}
+        {maxUploadBytes > 0 && describeMeasurement(runLength, DEFAULT_WORKERS, MEASURED_ALPHA)}{' '}
         <PaperLink algorithm={choice.algorithm} />
       </p>
     </>
@@ -87,8 +89,9 @@ function MeasuredFigures({ accuracy, uploadBytes, maxUploadBytes }: FiguresProps
 }
 
 /**
- * A link to the algorithm's paper. GT-Muon is in none of the papers, so it links to the UMP paper,
- * whose section tests gradient tracking.
+ * A link to the algorithm's paper. The algorithm GT-Muon (gradient tracking with Muon) is in none
+ * of the papers. It links to the paper on the Unified Momentum-based Paradigm (`ump`), because the
+ * lab's section on that paper tests gradient tracking.
  */
 function PaperLink({ algorithm }: { algorithm: string }) {
   const paper = findPaperOfAlgorithm(algorithm)

@@ -6,7 +6,7 @@
 
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
-import { useStart } from '../dashboard/run/use-start.ts'
+import { useStartControl } from '../dashboard/run/use-start.ts'
 import { useActions } from '../lab/actions-context.ts'
 import {
   canLeadLesson,
@@ -376,7 +376,7 @@ function StartButton({
   chosenTrial: number
   progress: LessonProgress
 }) {
-  const { start, hint } = useStart()
+  const { start, hint } = useStartControl()
   const isRunning = useLab(({ run }) => isActive(run))
   const nextTrial = !isRunning && isTriedByTrial[chosenTrial] ? upcomingTrial : null
   return (

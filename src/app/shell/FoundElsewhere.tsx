@@ -6,7 +6,7 @@ import { paperIds, papers } from '../base/papers.ts'
 import { MANUAL_INDEX_PATH, type ManualHeading, siteLinks } from '../base/site.ts'
 import { isActive } from '../base/state.ts'
 import { matchesSearch } from '../base/words.ts'
-import { useStart } from '../dashboard/run/use-start.ts'
+import { useStartControl } from '../dashboard/run/use-start.ts'
 import { useActions } from '../lab/actions-context.ts'
 import type { ExtraView } from '../lab/extras.ts'
 import { isCifarAvailable } from '../lab/lessons/edition.ts'
@@ -42,7 +42,7 @@ function toViewEntry({ name, label }: ExtraView): SearchEntry {
 }
 
 export default function FoundElsewhere({ search }: { search: string }) {
-  const { start, hasPermission } = useStart()
+  const { start, hasPermission } = useStartControl()
   const { stop } = useActions()
   const isTraining = useLab(({ run }) => isActive(run))
   const hasCifar = useLab(isCifarAvailable)

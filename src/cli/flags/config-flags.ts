@@ -125,6 +125,7 @@ export function printChangedDefaults(
     tryResolveConfig(resolved.choices, { ...options, version: 1 }),
     resolved,
   )
+  // The model's recipe has set the values whose origin is one of these settings.
   const recipeChanges = changes.filter(({ path }) =>
     ['dataset', 'model', 'algorithm', 'workers'].includes(resolved.origins[path]),
   )
@@ -241,12 +242,12 @@ export async function refuseChangesToResumedRun(
     .filter(([path, value]) => !matchesSavedValue(path, value))
     .map(([path, value]) => ({
       field: getFieldFlag({ path }),
-      message: `got ${formatValue(path, value)}, but a run that is resumed keeps its settings; this one has ${formatValue(path, savedDraft[path] ?? 'none')}`,
+      message: `got ${formatSettingValue(path, value)}, but a run that is resumed keeps its settings; this one has ${formatSettingValue(path, savedDraft[path] ?? 'none')}`,
     }))
   if (issues.length > 0) throw new ConfigError(issues)
 }
 
-const formatValue = (path: string, value: string | boolean) =>
+const formatSettingValue = (path: string, value: string | boolean) =>
   isFileContentSetting(path) ? truncateText(String(value || 'none')) : toStandardValue(path, value)
 
 function parseFlagsToDraft(flags: Record<string, unknown>): Draft {
@@ -256,7 +257,8 @@ function parseFlagsToDraft(flags: Record<string, unknown>): Draft {
     // A switch without a value is on.
     const text = value === true ? 'true' : value
     if (typeof text !== 'string') continue
-    // The privacy switches have no field.
+    // The privacy switches are flags without a field in the schema, so a path without one is a
+    // switch.
     const isSwitch = (fieldByPath.get(path)?.kind ?? 'switch') === 'switch'
     const isBoolean = isSwitch && (text === 'true' || text === 'false')
     draft[path] = isBoolean ? text === 'true' : text
@@ -348,19 +350,21 @@ const defaultConfig = parseRunConfig({})
 export async function readGivenSettings(flags: Record<string, unknown>, resumedConfig?: RunConfig) {
   const draft = await readNamedFiles(parseFlagsToDraft(flags), getFlagForPath)
   const graphAndPartition = filterValues(draft, (path) =>
-    fileSettings.some((file) => path === file.path || path === file.contentPath),
+    fileSettings.some((setting) => path === setting.path || path === setting.contentPath),
   )
   const { values, origins } = tryResolveConfig(graphAndPartition)
-  const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
-  // Unless the file has chosen it, `pipelineVersion` depends on whether the data has its own test
-  // set.
+  const settingsFromFile =
+    typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
+  // Unless the file has chosen it, the setting `pipelineVersion` depends on whether the data has
+  // its own test set, so the file's default for it is left out.
   const isLeftToData = (path: string) =>
     path === 'pipelineVersion' &&
-    file &&
-    getFrontEndBehavior(file.version).findsGivenSplit &&
-    file.origins[path] === 'schema'
+    settingsFromFile &&
+    getFrontEndBehavior(settingsFromFile.version).findsGivenSplit &&
+    settingsFromFile.origins[path] === 'schema'
   const givenSettings: Record<string, unknown> = {
-    ...(file && toDraft(filterValues(file.values, (path) => !isLeftToData(path)))),
+    ...(settingsFromFile &&
+      toDraft(filterValues(settingsFromFile.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
     ...graphAndPartition,

@@ -32,7 +32,10 @@ export interface LabAppOptions {
   datasets: string
   /** The folder of the built pages; null where Vite serves them. */
   built: string | null
-  /** The folder with the assets of earlier builds. */
+  /**
+   * The folder with the scripts and styles of earlier builds, for pages that were opened before a
+   * rebuild. By default it is in the project's cache, or in the user's folder if that is read-only.
+   */
   formerAssets?: string
   /** Returns the settings for the page that sends this request. */
   settings?: (request: IncomingMessage) => LabSettings
@@ -107,8 +110,9 @@ export function createLabApp(
       '/assets',
       serveCompressedFiles(path.join(built, 'assets'), { immutable: true, maxAge: '1y' }),
     )
-    // The handler above may have set an encoding, if the file was compressed in the build with
-    // which the server started.
+    // `serveCompressedFiles` lists the compressed files once, when the server starts. If a rebuild
+    // has since removed one, it still sets Content-Encoding before it passes the request on. Former
+    // assets are sent uncompressed, so that header must be removed.
     const setHeaders = (response: ServerResponse) => response.removeHeader('Content-Encoding')
     app.use(
       '/assets',

@@ -5,6 +5,7 @@ interface TimeTotals {
   steps: number
   busyMs: number
   exchangeMs: number
+  /** The total time since the start that this worker has waited for each other one, by its rank. */
   waitedForMs: Map<number, number>
 }
 
@@ -26,10 +27,12 @@ export class PaceMeter {
     totals.steps++
     totals.busyMs += computeMs + encodeMs
     totals.exchangeMs += sendMs + waitMs
+    // `waitedFor` is the rank whose message came last. The event's `waitedForMs` is already the
+    // total for that rank since the start, so it replaces the earlier value.
     if (waitedFor !== null && waitedForMs !== null) totals.waitedForMs.set(waitedFor, waitedForMs)
   }
 
-  /** Returns each worker's mean times per step, by rank. */
+  /** Returns each worker's mean times per step, and its total waits for other workers, by rank. */
   listWorkerPaces(): WorkerPace[] {
     return [...this.totalsByRank]
       .filter(([, { steps }]) => steps > 0)

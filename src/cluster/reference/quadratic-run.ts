@@ -34,7 +34,8 @@ import {
 } from '../../p2p/index.ts'
 
 /**
- * A small distributed run on quadratics: F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2.
+ * A small distributed run on quadratics. Worker i minimizes
+ * `F_i(p) = 1/2 sum_d curvature[i][d] (p[d] - minimizer[i][d])^2`.
  */
 export interface QuadraticRun {
   workers: number
@@ -44,13 +45,13 @@ export interface QuadraticRun {
   definition: AlgorithmDefinition
   hyperparameters: Record<string, unknown>
   compressor: Compressor
-  /** The second compressor, of algorithms that have two. */
+  /** CSER's second compressor, with which it resets its accumulated error. */
   resetCompressor: Compressor
-  /** Mixing matrices, used in turn for the communication rounds. */
+  /** The mixing matrices of gossip, used in turn for the communication rounds. */
   matrices: number[][][]
   /**
-   * For quasi-global momentum: the share of the gossip step that the momentum takes up. See
-   * `AlgorithmParts`.
+   * For algorithms with quasi-global momentum, which is estimated from how the model moves: the
+   * fraction of gossip's change to the model that enters the momentum. Default: 1.
    */
   pull?: number
   /** How vectors are sent, as in the options of the exchange. */
@@ -69,13 +70,16 @@ export interface QuadraticRun {
   learningRate: number[]
   weightDecay: number
   /**
-   * Number of local steps that each worker takes in a round before it rests, by rank. Absent: all
-   * of them.
+   * For workers of unequal speed: the number of local steps that each one computes in a round, by
+   * rank. It is idle for the rest of the round. By default, every worker computes every step.
    */
   ownSteps?: readonly number[]
   /** The local optimizer. Default: SGD. */
   optimizer?: OptimizerConfig
-  /** The parts of the vector that Muon treats as matrices. Default: none. */
+  /**
+   * The parts of the parameter vector that the optimizer Muon treats as weight matrices. They have
+   * nothing to do with the mixing matrices. Default: none.
+   */
   innerMatrices?: AlgorithmParts['matrices']
   initial: number[]
 }
@@ -97,15 +101,16 @@ export interface QuadraticWorker {
 export async function runQuadratic(
   run: QuadraticRun,
   backend: Pick<Backend, 'vectors'>,
-  onStep: (steps: number, workers: QuadraticWorker[], sentScalars: number) => Promise<void>,
+  onStep: (steps: number, workers: QuadraticWorker[], sentFloatCount: number) => Promise<void>,
 ): Promise<void> {
-  const counter = new ScalarCounter(run)
+  const counter = new SentFloatCounter(run)
   const vectorSpace = backend.vectors(run.dimension)
   const workers = createWorkers(run, counter, () => {
     const memory = new Memory(vectorSpace)
     const model = memory.vector('model')
     model.write(Float32Array.from(run.initial))
-    const { compressor, resetCompressor, optimizer, weightDecay, innerMatrices: matrices } = run
+    const { compressor, resetCompressor, optimizer, weightDecay } = run
+    const { innerMatrices: weightMatrices, matrices: mixingMatrices } = run
     const algorithmParts = {
       model,
       memory,
@@ -113,8 +118,8 @@ export async function runQuadratic(
       resetCompressor,
       optimizer,
       weightDecay,
-      matrices,
-      isGraphChanging: run.matrices.length > 1,
+      matrices: weightMatrices,
+      isGraphChanging: mixingMatrices.length > 1,
     }
     return {
       memory,
@@ -136,16 +141,19 @@ export async function runQuadratic(
   }
 }
 
-/** Counts floats as the reference cases do. Every worker reports its part of a round. */
-class ScalarCounter {
+/**
+ * Counts the floats ("scalars") that are sent, as the reference cases do. Every worker reports its
+ * part of a round.
+ */
+class SentFloatCounter {
   private scalars = 0
 
   constructor(private readonly run: QuadraticRun) {}
 
   /** Counts a gossip message over every edge from this worker. */
-  countGossip(scalarsPerEdge: number, matrix: number[][], rank: number): void {
+  countGossip(floatsPerEdge: number, matrix: number[][], rank: number): void {
     const receiverCount = matrix.filter((row, i) => i !== rank && row[rank] !== 0).length
-    this.scalars += scalarsPerEdge * receiverCount
+    this.scalars += floatsPerEdge * receiverCount
   }
 
   /** Counts messages that differ between neighbors. */
@@ -154,11 +162,11 @@ class ScalarCounter {
   }
 
   /** Counts this worker's upload and its part of the one broadcast, for a server. */
-  countServerRound(uploadedScalars: number, downloadedScalars: number): void {
+  countServerRound(uploadedFloats: number, downloadedFloats: number): void {
     const { definition, dimension, workers } = this.run
     // With `denseDown`, the server sends the whole vector back, even if the uploads were sparse.
-    const broadcastScalars = definition.denseDown ? dimension : downloadedScalars
-    this.scalars += uploadedScalars + broadcastScalars / workers
+    const broadcastFloats = definition.denseDown ? dimension : downloadedFloats
+    this.scalars += uploadedFloats + broadcastFloats / workers
   }
 
   get total(): number {
@@ -171,14 +179,14 @@ const sitsOut = (participation?: Participation) => participation?.includesThisWo
 
 function createWorkers(
   run: QuadraticRun,
-  counter: ScalarCounter,
+  counter: SentFloatCounter,
   createAlgorithm: () => { memory: Memory; algorithm: Algorithm; gradient: Vector },
 ): QuadraticWorker[] {
   const roster: Roster = {
     number: 1,
     members: Array.from({ length: run.workers }, (_, rank) => `worker-${rank}`),
   }
-  const { matrices, time, optimizer = { id: 'sgd' }, weightDecay } = run
+  const { matrices: mixingMatrices, time, optimizer = { id: 'sgd' }, weightDecay } = run
   const gradientWeightDecay = getGradientDecay(
     run.definition.ownOptimizer?.(run.hyperparameters) ?? optimizer,
     weightDecay,
@@ -193,11 +201,11 @@ function createWorkers(
       self: selfId,
       roster,
       transport: network.transport(selfId),
-      mixing: (_, round) => matrices[round % matrices.length],
+      mixing: (_, round) => mixingMatrices[round % mixingMatrices.length],
       createRosterChangedError: (rosterNumber) => new RosterChanged(rosterNumber),
       ...run.exchange,
     })
-    const takeNextMixingMatrix = () => matrices[round++ % matrices.length]
+    const takeNextMixingMatrix = () => mixingMatrices[round++ % mixingMatrices.length]
     const clock = network.clock(selfId)
     const { memory, algorithm, gradient } = createAlgorithm()
     const roundLength = run.definition.stepsPerRound(run.hyperparameters)
@@ -242,11 +250,13 @@ function createWorkers(
         )
         return beginExchange(vectors, (arrays) => exchange.beginMix(arrays))
       },
-      average(vectors, algorithmScalars) {
-        const scalars = Object.keys(vectors).length * run.dimension
-        counter.countServerRound(scalars, scalars)
+      // `extraNumbers` are single numbers of the algorithm that are averaged along with the
+      // vectors. They are not counted as sent.
+      average(vectors, extraNumbers) {
+        const floatCount = Object.keys(vectors).length * run.dimension
+        counter.countServerRound(floatCount, floatCount)
         return exchangeVectors(vectors, (arrays) =>
-          averageWithScalars(arrays, algorithmScalars, (allArrays) =>
+          averageWithScalars(arrays, extraNumbers, (allArrays) =>
             exchange.average(allArrays, participation?.ranks),
           ),
         )
@@ -259,24 +269,28 @@ function createWorkers(
         counter.countServerRound(countScalars(message), countScalars(mean))
         return mean
       },
-      async averageSideData(algorithmScalars) {
-        if (algorithmScalars)
-          await averageWithScalars([], algorithmScalars, (allArrays) =>
+      async averageSideData(extraNumbers) {
+        if (extraNumbers)
+          await averageWithScalars([], extraNumbers, (allArrays) =>
             exchange.average(allArrays, participation?.ranks),
           )
+        // The result is this worker's weight in the average, and all workers weigh the same here.
         return 1
       },
+      // Gossip with messages, which may be compressed: all neighbors get the same ones.
       mixMessages(messages, kinds) {
-        const scalars = messages.reduce((sum, message) => sum + countScalars(message), 0)
-        counter.countGossip(scalars, takeNextMixingMatrix(), rank)
+        const floatCount = messages.reduce((sum, message) => sum + countScalars(message), 0)
+        counter.countGossip(floatCount, takeNextMixingMatrix(), rank)
         return exchange.mixMessages(kinds ?? 'model', messages)
       },
       neighbors: () => exchange.neighbors(),
+      // Sends each neighbor a sum of models that is meant for it alone, and returns their sums.
       trade(messages) {
         counter.countGossip(run.dimension, takeNextMixingMatrix(), rank)
         return tradeModelSums(exchange, messages)
       },
       weights: () => exchange.weights(),
+      // Like `trade`, but with any messages instead of sums of models.
       tradeMessages(messages, kind = 'model') {
         counter.countPairwise(messages)
         return exchange.tradeMessages(kind, messages)

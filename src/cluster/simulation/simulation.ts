@@ -103,14 +103,17 @@ class SingleThreadSimulation implements LocalSimulation {
   /** The step before which the workers pause. */
   private pauseStep: number | null = null
   private isTraining = false
-  /** What a worker has thrown after its `run` had ended. */
+  /**
+   * The first error that a worker has reported through `onFailure`, which it uses when its own
+   * `run` has already returned. This class's `run` throws it.
+   */
   private failure: unknown = null
   /** Wakes the calls of `save` when all workers have paused or the run is over. */
   private readonly saveWaiters: (() => void)[] = []
 
   constructor(private readonly options: SimulationOptions) {
     // A rank has a message port if its worker runs in another thread. `links` describes the
-    // simulated network.
+    // simulated network. Only if it is given do the workers measure simulated time.
     const { config, links, ports = [] } = options
     const members = Array.from({ length: config.workers }, (_, rank) => `worker-${rank}`)
     this.roster = { number: 1, members }
@@ -134,7 +137,10 @@ class SingleThreadSimulation implements LocalSimulation {
       this.workers.push(await this.createWorker(rank, index, data))
     }
     this.classCounts = mergeShardClassCounts(
-      this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })),
+      this.workers.map(({ facts: { shards: classCountsByShard } }, i) => ({
+        worker: this.ranks[i],
+        counts: classCountsByShard,
+      })),
     )
     // The shard of a worker that trains alone may lack classes, since such a run shows what it
     // would gain from others. With several threads, the caller does this check.
@@ -144,6 +150,7 @@ class SingleThreadSimulation implements LocalSimulation {
 
   private async createWorker(rank: number, index: number, data: RunData): Promise<RunWorker> {
     const { run, config, backend, links, onEvent, onInsight, onPaused, onProgress } = this.options
+    const simulatesTime = Boolean(links)
     const selfId = this.roster.members[rank]
     const clock = this.network.clock(selfId)
     const savedState = await readSavedWorker(this.options.saved, rank)
@@ -158,12 +165,13 @@ class SingleThreadSimulation implements LocalSimulation {
       isSimulated: true,
       evaluatesAtStart: this.options.evaluatesAtStart,
       load: data.load,
-      backend: links
+      backend: simulatesTime
         ? withSimulatedClock(backend, clock)
         : withBatchedWorkers(backend, this.ranks.length),
-      // With simulated `links`, the time is computed from the messages that are really sent, so
-      // workers must not exchange vectors directly on the GPU.
-      sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
+      // Simulated time is computed from the messages that are really sent, so workers must then not
+      // exchange vectors directly on the GPU.
+      sharedDevice:
+        !simulatesTime && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
       onInsight: (insight) => {
         if (isWorthShowing(insight, config)) onInsight?.(insight)
@@ -196,6 +204,7 @@ class SingleThreadSimulation implements LocalSimulation {
     for (const worker of this.workers) worker.changeRoster(this.roster, message)
   }
 
+  /** The first worker's facts, but with the class counts of all workers' shards. */
   get facts(): TrainingFacts {
     return { ...this.workers[0].facts, shards: this.classCounts }
   }
@@ -218,8 +227,9 @@ class SingleThreadSimulation implements LocalSimulation {
   runUntil(step: number | null): number {
     if (step !== this.pauseStep) {
       this.pausedIndices.clear()
-      // Only completed steps are counted: the furthest worker may be in its next step, and no
-      // worker can be beyond that.
+      // A worker's `steps` counts the steps that it has completed, so the furthest worker may
+      // already be in the step after those. All workers can still pause at the end of that step's
+      // round.
       const earliestPauseStep = findRoundEnd(
         this.options.config,
         Math.max(...this.workers.map(({ steps }) => steps)) + 1,
@@ -241,6 +251,7 @@ class SingleThreadSimulation implements LocalSimulation {
       yield { ...(await worker.save()), ...(clocks && { clock: clocks[i].save() }) }
   }
 
+  /** Returns the time of the slowest worker; undefined without a simulated network (`links`). */
   simulatedTime(): SimulatedTime | undefined {
     return this.options.links && findSlowestTime(this.listClocks())
   }

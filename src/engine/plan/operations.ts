@@ -35,25 +35,25 @@ export interface SpatialShape {
 }
 
 /**
- * How a window moves along one axis. `pad` is the padding in front; that behind follows from the
- * size of the output.
+ * The size (`kernel`) and movement of a sliding window along one axis of an image. `pad` is the
+ * padding in front; that behind follows from the size of the output.
  */
-export interface Slide {
+export interface WindowAxis {
   kernel: number
   stride: number
   pad: number
 }
 
 /** An image with a window that moves over it. */
-export interface WindowShape extends SpatialShape, Slide {
+export interface WindowShape extends SpatialShape, WindowAxis {
   outHeight: number
   outWidth: number
   /**
-   * How the window moves from column to column; the inherited fields then say how it moves from row
-   * to row. Absent if the window is a square with one stride, and all four sides have the same
-   * padding.
+   * The window's horizontal axis; the inherited `kernel`, `stride` and `pad` then describe only the
+   * vertical one. Absent if the window is a square with one stride, and all four sides have the
+   * same padding.
    */
-  across?: Slide
+  across?: WindowAxis
 }
 
 /** The shape of a convolution. A dense layer is a convolution of its rows with a 1x1 kernel. */
@@ -173,11 +173,11 @@ export type Operation =
   /** running statistics are constants, so no gradient flows through them */
   | ({ op: 'batch-norm-gradient'; from: 'batch' | 'running' } & Norm & NormGradient)
   /**
-   * Merges a BatchNorm into the convolution before it (see `Fold`), and writes filter' and bias' to
-   * the vector of folded parameters.
+   * Merges a BatchNorm into the convolution before it (see `Fold`), and writes `filter'` and
+   * `bias'` to the vector of folded parameters.
    */
   | ({ op: 'fold' } & Fold)
-  /** replaces the gradient of filter' by that of the filter, and writes that of the scale */
+  /** replaces the gradient of `filter'` by that of `filter`, and writes that of `scale` */
   | ({ op: 'fold-gradient' } & Fold)
   /**
    * For a parameter that several layers share: saves a copy of its gradient, or with `adds` adds
@@ -193,8 +193,8 @@ export type Operation =
   | ({ op: 'activation-gradient'; x: Region; dy: Region; dx: Region } & Activation)
   | { op: 'add'; a: Region; b: Region; y: Region }
   /**
-   * y [batch, positions, channels] becomes a times, or plus, b [batch, channels]. If b is a
-   * parameter, the batch counts as positions.
+   * `y` [batch, positions, channels] becomes `a * b` or `a + b`, where `b` is [batch, channels]. If
+   * `b` is a parameter, the batch counts as positions.
    */
   | {
       op: 'broadcast'
@@ -204,7 +204,7 @@ export type Operation =
       b: Region | Parameter
       y: Region
     }
-  /** the gradient of b, which is the sum over positions of dy, or of dy a if there is an a */
+  /** `db` is the sum over positions of `dy`, or of `dy * a` if `a` is given */
   | {
       op: 'broadcast-gradient'
       shape: ChannelShape
@@ -218,8 +218,10 @@ export type Operation =
    */
   | { op: 'copy'; box: Box; clearsRest: boolean; x: Region; y: Region }
   /**
-   * y = addend + factor x, where the columns of x move right by `shift`. x has `from` columns and y
-   * has `to` columns. These two and `shift` are multiples of 4.
+   * Adds a matrix to a range of columns of a wider one, or cuts such a range out: `y[row, c +
+   * shift] = addend[row, c + shift] + factor * x[row, c]`. `from` is the number of columns of `x`,
+   * and `to` that of `y`. These two and the column offset `shift`, which may be negative, are
+   * multiples of 4.
    */
   | {
       op: 'columns'
@@ -261,8 +263,9 @@ export type Operation =
   | { op: 'gelu'; x: Region; y: Region }
   | { op: 'gelu-gradient'; x: Region; dy: Region; dx: Region }
   /**
-   * y [batch, patches, features] becomes one row of pixels for each square patch of x. Unless
-   * `shift` is 0, a row also has the pixels of four shifted copies of the image.
+   * `y` [batch, patches, features] becomes one row of pixels for each square patch of `x`. Unless
+   * `shift` is 0, a row also has the pixels of four copies of the image that are displaced by that
+   * many pixels (shifted patch tokenization).
    */
   | { op: 'patches'; shape: SquaresShape; shift: number; x: Region; y: Region }
   /**
@@ -329,14 +332,15 @@ export type Operation =
       dLogits: Region | null
     }
   /**
-   * The loss of a regression: results [rows, 3] are (output - target)^2 / 2, 0 and the output;
-   * dLogits is the gradient of the mean loss.
+   * The loss of a regression. The three columns of `results` [rows, 3] are `(output - target)^2 /
+   * 2`, 0 and the output. `dLogits` is the gradient of the mean loss.
    */
   | { op: 'squared-error'; rows: number; logits: Region; results: Region; dLogits: Region | null }
 
 /**
- * y = [relu] (scale (x - mean) / sqrt(var + epsilon) + bias [+ residual]). Statistics are pairs of
- * mean and 1 / sqrt(var + epsilon).
+ * `y = scale * (x - mean) / sqrt(variance + epsilon) + bias + residual`, followed by a ReLU if
+ * `relu` is set. The residual is optional. Statistics are pairs of `mean` and `1 / sqrt(variance +
+ * epsilon)`.
  */
 export interface Norm {
   /**
@@ -356,8 +360,8 @@ export interface Norm {
 }
 
 /**
- * With relu, dz is dy where y > 0 and 0 elsewhere; otherwise dz is dy. dx and the gradients of
- * scale and bias follow from dz.
+ * `dz` is the gradient before the ReLU: `dy` where `y > 0`, and 0 elsewhere. Without a ReLU, it is
+ * `dy`. `dx` and the gradients of `scale` and `bias` follow from `dz`.
  */
 export interface NormGradient {
   dy: Region
@@ -367,14 +371,14 @@ export interface NormGradient {
 
 /**
  * With constant statistics, a convolution and its BatchNorm are one convolution. For each output
- * channel, with r = 1 / sqrt(variance + epsilon):
+ * channel, with `r = 1 / sqrt(variance + epsilon)`:
  *
  *     filter' = scale r filter           d filter = scale r d filter'
  *     bias' = bias - scale r mean        d bias = d bias'
  *                                        d scale = r (filter . d filter' - mean d bias')
  *
- * The convolution's own bias, the shift, is subtracted from the mean, and has the gradient scale r
- * d bias'.
+ * `bias` belongs to the BatchNorm. The convolution's own bias is called `shift`. It is subtracted
+ * from the mean, and has the gradient `scale * r * d bias'`.
  */
 export interface Fold {
   filter: Parameter
@@ -398,8 +402,8 @@ interface LayerNorm {
 }
 
 /**
- * y = softmax(temperature q k') v for each head. x [batch, tokens, 3 width] contains q, k and v,
- * each with its heads side by side.
+ * `y = softmax(temperature * q * transpose(k)) * v` for each head. `x` [batch, tokens, 3 * width]
+ * contains `q`, `k` and `v`, each with its heads side by side.
  */
 interface Attention {
   shape: AttentionShape

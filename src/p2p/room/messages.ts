@@ -1,6 +1,9 @@
 /*
  * The control messages that tabs exchange about their room, and their JSON encoding. Everything
  * that arrives is validated here first, because anybody may send anything. All keys are wire names.
+ *
+ * The *document* is the room's shared state, which only the host writes. The tab that has locked a
+ * room is its *owner*, and while the owner reloads, another tab is *interim host* (lock.ts).
  */
 
 import { z } from 'zod'
@@ -48,13 +51,18 @@ const roomMessageSchema = z.discriminatedUnion('type', [
   // From a tab to its host.
   /**
    * Asks the host for admission.
+   * - `tab`: the sender's entry for the document.
+   * - `report`: application data that is meant only for the host.
    * - `term`: the election term of the sender's document.
    * - `tabs`: the number of tabs that the sender brings along, including itself.
-   * - `claim`: the secret with which a reloaded host gets its role back (lock.ts).
-   * - `former`: the secret behind the id that the tab had before its reload.
-   * - `called`: the name that it had then, or empty.
-   * - `lockedBy`: from the host of another, locked room: the claim in its document.
-   * - `run`: from the host of another room: the id of its run under way.
+   * - `claim`: the secret with which a reloaded owner gets the role of host back. The document
+   *   holds its hash.
+   * - `former`: proves which id the tab had before its reload. That id is the hash of this secret.
+   * - `called`: the tab's name before its reload, or empty.
+   *
+   * The host of another room with the same name also sends this message, to merge the two rooms:
+   * - `lockedBy`: if its room is locked, the hash of the owner's secret.
+   * - `run`: if its room is training, the id of the run.
    */
   z.object({
     type: z.literal('join'),
@@ -69,14 +77,15 @@ const roomMessageSchema = z.discriminatedUnion('type', [
     run: z.string().max(64).optional(),
   }),
   /**
-   * Updates the sender's own entry. All tabs receive `tab`, but only the host receives `report`.
+   * Updates the sender's own entry in the document, `tab`, which all tabs receive. Its `report` is
+   * application data that only the host receives.
    */
   z.object({ type: z.literal('tab'), tab: tabSchema, report: z.unknown() }),
 
   // From the host.
   /**
-   * The whole document. `pass` is a secret token for the receiver alone, with which the host
-   * authenticates itself if it has to recall the tab (recall.ts).
+   * The whole document. `pass` is a secret token that the owner gives to the receiver alone. The
+   * owner later proves with it who it is, if it has to send that tab a `recall`.
    */
   z.object({ type: z.literal('document'), document: documentSchema, pass: macSchema.optional() }),
   z.object({ type: z.literal('changes'), changes: documentDiffSchema }),
@@ -84,7 +93,10 @@ const roomMessageSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('removed'), reason: reasonSchema, final: z.boolean() }),
   /** The sender is not, or is no longer, the host of the room. The host is `to`. */
   z.object({ type: z.literal('moved'), to: peerIdSchema }),
-  /** To a host with a run: the two rooms cannot merge now (merging.ts). */
+  /**
+   * Answers the `join` of another room's host that has a run under way: the two rooms cannot merge
+   * now, and stay apart (merging.ts).
+   */
   z.object({ type: z.literal('apart') }),
 
   // Between a tab and its host, either way.
@@ -93,8 +105,9 @@ const roomMessageSchema = z.discriminatedUnion('type', [
 
   // Between any two.
   /**
-   * The owner of a locked room is back, but the interim host keeps the role. A tab that agrees to
-   * return answers `recalled`, and joins the owner.
+   * The reloaded owner calls a tab back, because the interim host has not returned the role.
+   * `proof` shows that the owner knows the tab's `pass` (recall.ts). A tab that agrees to return
+   * answers `recalled`, and joins the owner.
    */
   z.object({ type: z.literal('recall'), proof: macSchema }),
   z.object({ type: z.literal('recalled') }),

@@ -55,24 +55,30 @@ export function getFieldUnit(path: string, progressUnit: StepOrRound): string | 
   return unit === 'steps' ? `${progressUnit}s` : unit
 }
 
+/** The labels of the values of all settings. The comments name the setting of each group. */
 const optionLabels: Record<string, string> = {
+  // dataset
   ...Object.fromEntries(Object.values(datasetFormats).map(({ name, title }) => [name, title])),
   shapes10: 'Shapes-10 (built in)',
   speeches: `${speeches.title} (text)`,
   own: 'Your own images',
   'own-texts': 'Your own texts',
   'own-table': 'Your own table',
+  // model
   'own-layers': 'Your own model',
   mlp: 'One hidden layer',
   'mlp-ple': 'MLP for tables',
+  // startFrom
   scratch: 'scratch',
   photos: 'the pretrained backbone',
+  // partition
   iid: 'even (IID)',
   dirichlet: 'non-IID (Dirichlet)',
   'dirichlet-uneven': 'skewed, shards of uneven size',
   classes: 'a fixed number of classes each',
   owners: 'by owner',
   'own-indices': 'your own indices',
+  // model
   'cnn-tiny': 'Tiny CNN',
   cnn: 'Small CNN',
   'resnet20-gn': 'ResNet20 (GroupNorm)',
@@ -94,6 +100,7 @@ const optionLabels: Record<string, string> = {
   'cnn-fedavg': 'CNN of FedAvg for CIFAR-10',
   'gpt-tiny': 'Tiny GPT (text)',
   'gpt-small': 'Small GPT (text)',
+  // backend
   wgsl: 'compiled engine on WebGPU (wgsl)',
   'wgsl-f16': 'compiled engine on WebGPU with 16-bit floats (wgsl-f16)',
   simd: 'compiled engine on the CPU (simd)',
@@ -103,36 +110,48 @@ const optionLabels: Record<string, string> = {
   webgpu: 'tfjs on WebGPU',
   webgl: 'tfjs on WebGL',
   cpu: 'tfjs in plain JavaScript (cpu)',
+  // backend, and other settings
   auto: 'automatic',
+  // resetCompressor
   matching: 'same as at each step, scaled up',
-  webrtc: 'WebRTC, as between devices',
+  // evaluateAveraged
   sparing: 'when it costs little',
   always: 'at every evaluation',
+  // links
+  webrtc: 'WebRTC, as between devices',
   direct: 'direct, within one browser',
+  // topology
   'one-peer-exponential': 'one-peer exponential',
   'random-matching': 'random matching',
   'base-2': 'Base-2 graph',
   kautz: 'Kautz graph',
   'own-graph': 'your own graph',
+  // schedule
   step: 'step (×0.1 at 50 % and 75 %)',
   triangle: 'triangle: up, then down',
   linear: 'linear: down to zero',
+  // mirroring
   random: 'at random',
   alternate: 'every second epoch',
+  // attack
   'sign-flip': 'send the opposite (sign flip)',
   'times-1000': 'send 1,000 times as much',
   nan: 'send NaN (not a number)',
   zeros: 'send zeros',
   'wrong-labels': 'label flip',
-  clipping: 'clip outliers',
+  // defendAgainst
   attackers: 'as many as attack',
   'fixed-share': 'a fixed share, unchecked',
+  // privacy
   masks: 'secure aggregation',
   noise: 'differential privacy (DP-SGD)',
+  'masks-and-noise': 'secure aggregation and DP-SGD',
+  // optimizer
   sgd: 'SGD',
   adam: 'Adam',
   adamw: 'AdamW',
-  'masks-and-noise': 'secure aggregation and DP-SGD',
+  // defence
+  clipping: 'clip outliers',
   'trimmed-mean': 'trimmed mean',
   'multi-krum': 'multi-Krum',
   krum: 'Krum',

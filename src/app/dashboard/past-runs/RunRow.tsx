@@ -54,8 +54,10 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
     facts.push(chartTexts.runs.workersChanged)
   const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
   if (hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
+  // The store's `earlierRuns` are the stored runs that are drawn in the charts for comparison, so
+  // only those have a line style.
   const lineStyle = useLab(
-    ({ earlierRuns }) => earlierRuns.find(({ id }) => id === run.id)?.lineStyle,
+    ({ earlierRuns: comparedRuns }) => comparedRuns.find(({ id }) => id === run.id)?.lineStyle,
   )
   return (
     <tr>

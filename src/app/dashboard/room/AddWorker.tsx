@@ -5,7 +5,7 @@
 
 import { Box, Button, Group, Stack } from '@mantine/core'
 import { setSimulated } from '../../lab/page-actions.ts'
-import { omitHomeRoom } from '../../lab/room/home.ts'
+import { toRoomAddressUnlessHome } from '../../lab/room/home.ts'
 import { isInitialDraft } from '../../lab/run/first-settings.ts'
 import './add-worker.css'
 import { FolderPlusIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
@@ -103,7 +103,9 @@ const shouldLinkToSimulation = ({ simulated, draft, run }: LabState) =>
 function useRoomLink({ simulated }: { simulated: boolean }): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
-  const roomParameters = simulated ? omitHomeRoom(room) : { room: room.name, secret: room.secret }
+  const roomParameters = simulated
+    ? toRoomAddressUnlessHome(room)
+    : { room: room.name, secret: room.secret }
   return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...roomParameters })
     .href
 }

@@ -13,7 +13,7 @@ import { useActions } from '../../lab/actions-context.ts'
 import { isFollowingHostLesson } from '../../lab/lessons/position.ts'
 import { useLab } from '../../lab/store.ts'
 import { useExpectedAction } from './use-expected-action.ts'
-import { useStart } from './use-start.ts'
+import { useStartControl } from './use-start.ts'
 
 const texts = headerTexts.controls
 
@@ -22,7 +22,7 @@ export function Controls() {
   const isRunActive = useLab(({ run }) => isActive(run))
   const isPaused = useLab(({ run }) => run?.phase === 'paused')
   const isLedByTeacher = useLab(isFollowingHostLesson)
-  const { hasPermission, start, hint: startHint } = useStart()
+  const { hasPermission, start, hint: startHint } = useStartControl()
   const canControlRun = hasPermission && isRunActive
   const pauseControl = usePauseControl()
   const expectedAction = useExpectedAction()

@@ -17,7 +17,7 @@ interface StartControl {
 }
 
 /** Returns the state and the action of the Start button. */
-export function useStart(): StartControl {
+export function useStartControl(): StartControl {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
   const denialReason = useLab(explainWhyNotPermitted)

@@ -89,10 +89,10 @@ function findHomeRoom(pageUrl: URL, isOwnServer: boolean, storage: KeyValueStora
 }
 
 /**
- * Returns the room for a link that is not an invitation, such as a link to a lesson. A home room is
- * left out.
+ * Returns the room for a link that is not an invitation, such as a link to a lesson. A home room (a
+ * browser's default room) is left out: its name and secret are empty.
  */
-export const omitHomeRoom = ({ name, secret, isHome }: ShownRoom): RoomAddress =>
+export const toRoomAddressUnlessHome = ({ name, secret, isHome }: ShownRoom): RoomAddress =>
   isHome ? { room: '', secret: '' } : { room: name, secret }
 
 /** Reloads the page in the room with this name, or in the home room if the name is empty. */

@@ -38,6 +38,7 @@ interface ModelPredictions {
  */
 export interface RecordedPredictions {
   step: number
+  /** the number of classes */
   classes: number
   own: ModelPredictions
   /** null if the averaged model was not evaluated */
@@ -64,6 +65,7 @@ interface RecordedEvaluation {
   step: number
   /** the predictions of each worker, by rank */
   said: ReadonlyMap<number, RecordedPredictions>
+  /** the size of these predictions in memory */
   bytes: number
 }
 
@@ -72,11 +74,11 @@ interface RecordedEvaluation {
  * the evaluations is kept, and always the last one.
  */
 export interface RecordedInsight {
-  /** by rank */
+  /** each worker's example images (from its own shard, and the strip), by rank */
   pictures: ReadonlyMap<number, ExampleImages>
   /** ascending by step */
   evaluations: readonly RecordedEvaluation[]
-  /** one in `every` evaluations is kept */
+  /** the stride of the kept evaluations: 1 keeps all of them, 2 every second one, and so on */
   every: number
   /** number of evaluations so far, including those that were dropped */
   count: number
@@ -97,55 +99,55 @@ const MAX_PREDICTION_BYTES = 2_000_000
 /** Returns the record with one more message from a worker. */
 export function addInsightMessage(
   record: RecordedInsight,
-  insight: RecordableInsight,
+  message: RecordableInsight,
   maxBytes = MAX_PREDICTION_BYTES,
 ): RecordedInsight {
-  switch (insight.type) {
+  switch (message.type) {
     case 'pictures': {
       // All workers have the same test strip, so it is stored once.
-      const strip = [...record.pictures.values()][0]?.strip ?? insight.strip
+      const strip = [...record.pictures.values()][0]?.strip ?? message.strip
       return {
         ...record,
-        pictures: new Map(record.pictures).set(insight.rank, { ...insight, strip }),
+        pictures: new Map(record.pictures).set(message.rank, { ...message, strip }),
       }
     }
     case 'predictions':
-      return thinEvaluations(addPredictions(record, insight), maxBytes)
+      return thinEvaluations(addPredictions(record, message), maxBytes)
     default:
-      return insight satisfies never
+      return message satisfies never
   }
 }
 
-function addPredictions(record: RecordedInsight, insight: PredictionsMessage): RecordedInsight {
-  const { evaluations, every: stride, count } = record
-  const index = evaluations.findLastIndex(({ step }) => step === insight.step)
+function addPredictions(record: RecordedInsight, message: PredictionsMessage): RecordedInsight {
+  const { evaluations, every: stride, count: evaluationCount } = record
+  const index = evaluations.findLastIndex(({ step }) => step === message.step)
   if (index >= 0)
     return {
       ...record,
-      evaluations: evaluations.with(index, addToEvaluation(evaluations[index], insight)),
+      evaluations: evaluations.with(index, addToEvaluation(evaluations[index], message)),
     }
   const lastEvaluation = evaluations.at(-1)
   // The message is late, and thinning has already dropped its evaluation.
-  if (lastEvaluation && insight.step < lastEvaluation.step) return record
+  if (lastEvaluation && message.step < lastEvaluation.step) return record
   // The latest evaluation is always stored. Once a newer one arrives, it is dropped unless its
   // index is a multiple of the stride.
-  const isPreviousOnStride = (count - 1) % stride === 0
+  const isPreviousOnStride = (evaluationCount - 1) % stride === 0
   const keptEvaluations = isPreviousOnStride ? evaluations : evaluations.slice(0, -1)
   return {
     ...record,
     evaluations: [
       ...keptEvaluations,
-      addToEvaluation({ step: insight.step, said: new Map(), bytes: 0 }, insight),
+      addToEvaluation({ step: message.step, said: new Map(), bytes: 0 }, message),
     ],
-    count: count + 1,
+    count: evaluationCount + 1,
   }
 }
 
 function addToEvaluation(
   { step, said: predictionsByRank }: RecordedEvaluation,
-  insight: PredictionsMessage,
+  message: PredictionsMessage,
 ): RecordedEvaluation {
-  const { confusion, averagedConfusion, strip, averagedStrip } = insight
+  const { confusion, averagedConfusion, strip, averagedStrip } = message
   const own = { cells: packCells(confusion), strip: copyPredictions(strip) }
   const averaged = averagedConfusion &&
     averagedStrip && { cells: packCells(averagedConfusion), strip: copyPredictions(averagedStrip) }
@@ -159,7 +161,7 @@ function addToEvaluation(
     own,
     averaged: sharedAveraged ?? averaged,
   }
-  const updatedPredictions = new Map(predictionsByRank).set(insight.rank, workerPredictions)
+  const updatedPredictions = new Map(predictionsByRank).set(message.rank, workerPredictions)
   return { step, said: updatedPredictions, bytes: countEvaluationBytes(updatedPredictions) }
 }
 
@@ -176,8 +178,8 @@ export function mergeInsight(
   const evaluations = [...steps]
     .sort((x, y) => x - y)
     .map((step): RecordedEvaluation => {
-      const [first, second] = [a, b].map((insight) =>
-        insight.evaluations.find((evaluation) => evaluation.step === step),
+      const [first, second] = [a, b].map((record) =>
+        record.evaluations.find((evaluation) => evaluation.step === step),
       )
       const predictionsByRank = new Map([...(first?.said ?? []), ...(second?.said ?? [])])
       return { step, said: predictionsByRank, bytes: countEvaluationBytes(predictionsByRank) }
@@ -213,11 +215,11 @@ export function addTextSample(record: RecordedInsight, sample: TextSample): Reco
 }
 
 /** Drops every second evaluation until the rest is small enough. */
-function thinEvaluations(insight: RecordedInsight, maxBytes: number): RecordedInsight {
-  const { evaluations, every: stride } = insight
-  if (evaluations.length < 3 || countPredictionBytes(insight) <= maxBytes) return insight
+function thinEvaluations(record: RecordedInsight, maxBytes: number): RecordedInsight {
+  const { evaluations, every: stride } = record
+  if (evaluations.length < 3 || countPredictionBytes(record) <= maxBytes) return record
   const keptEvaluations = evaluations.filter((_, i) => i % 2 === 0 || i === evaluations.length - 1)
-  return thinEvaluations({ ...insight, evaluations: keptEvaluations, every: 2 * stride }, maxBytes)
+  return thinEvaluations({ ...record, evaluations: keptEvaluations, every: 2 * stride }, maxBytes)
 }
 
 /** Returns a worker's latest predictions up to `step`, or undefined before its first evaluation. */
@@ -232,12 +234,12 @@ export const findPredictionsAt = (
 
 /** Restores the predictions as the worker sent them. */
 export function unpackPredictions({
-  classes,
+  classes: classCount,
   own,
   averaged,
 }: RecordedPredictions): JointPredictions {
   const unpackMatrix = ({ cells }: ModelPredictions) => {
-    const counts = new Uint32Array(classes * classes)
+    const counts = new Uint32Array(classCount * classCount)
     for (const cell of cells) counts[cell >>> 16] = cell & 0xffff
     return counts
   }
@@ -250,16 +252,16 @@ export function unpackPredictions({
 }
 
 /** Returns the approximate size of the record in bytes. */
-export function countInsightBytes(insight: RecordedInsight): number {
-  const stripBytes = [...insight.pictures.values()][0]?.strip.images.length ?? 0
+export function countInsightBytes(record: RecordedInsight): number {
+  const stripBytes = [...record.pictures.values()][0]?.strip.images.length ?? 0
   const textBytes = sum(
-    (insight.texts ?? []).map(({ own, averaged }) => averaged.length + (own?.length ?? 0)),
+    (record.texts ?? []).map(({ own, averaged }) => averaged.length + (own?.length ?? 0)),
   )
   return (
-    countPredictionBytes(insight) +
+    countPredictionBytes(record) +
     stripBytes +
     textBytes +
-    sum([...insight.pictures.values()].map(({ own }) => own.images.length))
+    sum([...record.pictures.values()].map(({ own }) => own.images.length))
   )
 }
 
@@ -282,6 +284,7 @@ const copyPredictions = ({ classes, probabilities }: Predictions): Predictions =
   probabilities: probabilities.slice(),
 })
 
+/** Packs the nonzero cells of a confusion matrix, as `ModelPredictions` describes. */
 const packCells = (counts: Uint32Array) =>
   Uint32Array.from(
     [...counts.keys()]

@@ -1,7 +1,8 @@
 /*
- * Projects the workers onto a plane, for the drawing "Where they pull" (Pull.tsx). The input is
- * each worker's sketches: small random projections of its model, its gradient, and the update
- * direction that its algorithm takes.
+ * Projects the workers onto a plane, for the drawing "Where they pull" (Pull.tsx). A worker's
+ * *pull* is the way in which it would move the model. It is drawn as two arrows: the worker's
+ * negative gradient, and the update direction that its algorithm takes. The input is each worker's
+ * sketches: small random projections of these two vectors and of its model.
  */
 
 import {
@@ -41,8 +42,9 @@ export interface PullFrame extends Disagreement {
  */
 const MAX_ANGLE_ERROR_DEGREES = 8
 /**
- * A tilt is the weight of the workers' common direction in the plane's vertical axis. Tilts are
- * tried in this order.
+ * The plane's vertical axis is a mix of how the workers differ and `tilt` times their mean
+ * direction. A larger tilt makes the arrows look more parallel. The smallest of these tilts that
+ * draws the angle well enough is used, or else the one that draws it best.
  */
 const TILTS = [4, 5, 6, 8, 10, 13, 16, 20]
 

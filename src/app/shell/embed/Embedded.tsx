@@ -20,7 +20,7 @@ import { ThemeProvider } from '../../base/widgets/ThemeProvider.tsx'
 import { Charts } from '../../dashboard/charts/Charts.tsx'
 import { Numbers } from '../../dashboard/charts/Numbers.tsx'
 import { RunProgress } from '../../dashboard/run/RunProgress.tsx'
-import { useStart } from '../../dashboard/run/use-start.ts'
+import { useStartControl } from '../../dashboard/run/use-start.ts'
 import { Shards } from '../../dashboard/shards/Shards.tsx'
 import type { LabActions } from '../../lab/action-types.ts'
 import { ActionsProvider, useActions } from '../../lab/actions-context.ts'
@@ -147,7 +147,7 @@ function EmbeddedLesson() {
  */
 function RunControls({ hasStart }: { hasStart: boolean }) {
   const { stop } = useActions()
-  const { start } = useStart()
+  const { start } = useStartControl()
   const isUnderWay = useLab(({ run }) => isActive(run))
   if (useLab(needsFullLab)) return null
   return (

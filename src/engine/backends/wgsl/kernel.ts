@@ -15,11 +15,12 @@
 import type { Region } from '../../plan/operations.ts'
 
 /**
- * Memory that a kernel reads or writes: a region (one tensor) of the plan, or a buffer that the
- * whole plan shares. `base` has the frozen weights, and `folded` those with a BatchNorm folded in.
- * `pixels`, `crops` and `table` are the stored images, their augmentation and their normalization,
- * and `seeds` are for dropout. `partial`, `coefficients` and `slices` hold intermediate results of
- * reductions.
+ * Memory that a kernel reads or writes: a region (one tensor) of the plan, which is the compiled
+ * training step, or a buffer that the whole plan shares. `state` has untrained values such as
+ * running statistics, `base` the frozen weights, and `folded` the weights with a BatchNorm folded
+ * in. `pixels`, `crops` and `table` are the stored images, their augmentation and their
+ * normalization, and `seeds` are for dropout. `partial`, `coefficients` and `slices` hold
+ * intermediate results of reductions, and `sums` is the table that says which slices to add up.
  */
 export type KernelMemory =
   | Region
@@ -56,8 +57,9 @@ export interface Binding {
    */
   gate?: string
   /**
-   * Number of floats that the kernel reads or writes, for the estimate. Needed if it is only a part
-   * of a region, or if it is more of a shared buffer than the operation's own parameters.
+   * Number of floats that the kernel reads or writes, to estimate the time of a step (estimate.ts).
+   * Needed if it is only a part of a region, or if it is more of a shared buffer than the
+   * operation's own parameters.
    */
   floats?: number
 }
@@ -78,9 +80,9 @@ export interface Kernel {
    */
   body: string
   /**
-   * Present if the dispatch can compute several networks at once, one for each step of the grid in
-   * its third dimension. It has the distance from a network's part of each buffer to the next
-   * one's, in elements.
+   * Present if the dispatch can compute the networks of several workers at once, one for each z
+   * index of the grid. For each buffer, it gives the distance in elements from one network's part
+   * to the next one's.
    */
   networkStrides?: Record<string, number>
   /**
@@ -89,14 +91,14 @@ export interface Kernel {
    */
   workgroup?: { size: number; shared: Record<string, string>; hasSubgroups?: boolean }
   /**
-   * Number of rounds of its loops, outermost first, to estimate the time of a step (estimate.ts).
-   * Loops with a constant number of rounds and no inner loop do not count, because compilers unroll
-   * them.
+   * The number of iterations of each of the body's loops, outermost first, to estimate the time of
+   * a step (estimate.ts). Loops with a constant number of iterations and no inner loop do not
+   * count, because compilers unroll them.
    */
   loops?: number[]
   /**
-   * number of floats needed in the shared buffers that keep values only between the dispatches of
-   * one operation
+   * The numbers of floats that the kernel needs in the buffers `partial` and `coefficients`. These
+   * keep values only between the dispatches of one operation.
    */
   partial?: number
   coefficients?: number

@@ -1,7 +1,7 @@
 /*
  * The view “Class”, with one tile for each tab of the room. The host, who is the teacher, controls
- * the school class here; everybody else only watches. In `classNames` and `maxClassCount`, a class
- * is a label of the data set.
+ * the school class here; everybody else only watches. The classes of the data set are called labels
+ * here, except in names from other files.
  */
 
 import {
@@ -12,7 +12,7 @@ import {
   type ShownRun,
   type ShownTab,
 } from '../../../app/api/base.ts'
-import { Controls, LockButton, useStart } from '../../../app/api/dashboard.ts'
+import { Controls, LockButton, useStartControl } from '../../../app/api/dashboard.ts'
 import { useActions, useLab, useLiveMetrics } from '../../../app/api/lab.ts'
 import { isText } from '../../../engine/index.ts'
 import { isHomeRoom } from '../../../p2p/index.ts'
@@ -37,7 +37,8 @@ export default function ClassView() {
   // Renders again as the clock ticks, because whether a worker counts as waiting depends on the
   // time.
   useLab((state) => state.nowMs)
-  const { hasPermission: mayControlRuns } = useStart()
+  // Whoever may press the Start button may control runs.
+  const { hasPermission: mayControlRuns } = useStartControl()
   const [isAssigningRanks, setIsAssigningRanks] = useState(false)
   const [pendingAction, setPendingAction] = useState<{ id: string; action: TileAction } | null>(
     null,
@@ -46,9 +47,9 @@ export default function ClassView() {
   const isHost = isOwnTabHost(room)
   const isControlledByHost = isLockedByOtherTab(room) && !mayControlRuns
   const tiles = buildClassTiles(room, run, metrics)
-  const classCountsByWorker = run?.simulation ? [] : (run?.shards ?? [])
-  const maxClassCount = Math.max(1, ...classCountsByWorker.flat())
-  const classNames = run ? listClassNames(run.config, classCountsByWorker[0]?.length ?? 0) : []
+  const labelCountsByWorker = run?.simulation ? [] : (run?.shards ?? [])
+  const maxLabelCount = Math.max(1, ...labelCountsByWorker.flat())
+  const labelNames = run ? listClassNames(run.config, labelCountsByWorker[0]?.length ?? 0) : []
   const isDense = tiles.length >= MIN_TABS_FOR_DENSE_TILES
   return (
     <Stack className="class-view" gap={10} data-steered={isControlledByHost || undefined}>
@@ -68,8 +69,8 @@ export default function ClassView() {
               worker={
                 tile.progress && tile.rank !== null ? metrics.workers.get(tile.rank) : undefined
               }
-              maxClassCount={maxClassCount}
-              classNames={classNames}
+              maxClassCount={maxLabelCount}
+              classNames={labelNames}
               isDense={isDense}
               onAction={
                 isHost && !tile.self && !tile.lost
@@ -97,7 +98,7 @@ function RemovedNote() {
   )
 }
 
-const MAX_NAMED_CLASSES = 3
+const MAX_NAMED_LABELS = 3
 
 interface Props {
   tiles: ClassTile[]
@@ -197,17 +198,17 @@ function describeOwnRole(
 
 function describeOwnShard({ shard, rank }: ClassTile, run: ShownRun | null): string {
   if (!shard || !run || rank === null) return ''
-  const mainClasses = formatLargestClasses(
+  const mainLabels = formatLargestClasses(
     shard,
     listClassNames(run.config, shard.length),
-    MAX_NAMED_CLASSES,
+    MAX_NAMED_LABELS,
   )
   const hasText = isText(run.config.dataset)
   if (run.config.dataset === 'own-texts')
     return classTexts.yourTexts(ownTextTexts.count(shard.reduce((sum, count) => sum + count, 0)))
   const description = hasText
-    ? classTexts.yourAuthors(mainClasses)
-    : classTexts.yourShard(mainClasses, run.config.dataset)
+    ? classTexts.yourAuthors(mainLabels)
+    : classTexts.yourShard(mainLabels, run.config.dataset)
   // A latecomer's rank lies beyond the planned workers, so its shard overlaps with those of others.
   return rank < run.config.workers
     ? description

@@ -21,10 +21,10 @@ import { getFieldLabel } from '../../../app/api/base.ts'
 import {
   checkRunDraft,
   countTabWorkers,
-  omitHomeRoom,
   runTexts,
   setDraft,
   swarmTexts,
+  toRoomAddressUnlessHome,
   useLab,
   writeUrl,
 } from '../../../app/api/lab.ts'
@@ -148,9 +148,10 @@ export function LessonComposer() {
 
 /** Lets the teacher start from an existing lesson: the one that is open, or a built-in one. */
 function TemplateSelect() {
-  const openLessonPosition = useLab(({ lesson }) => lesson)
+  // The store's `lesson` holds the lesson that is open together with its current step, or null.
+  const shownLesson = useLab(({ lesson }) => lesson)
   // Only a lesson that came from a link or a file has a `code`: its encoded content.
-  const customLessons = openLessonPosition?.code ? [openLessonPosition.lesson] : []
+  const customLessons = shownLesson?.code ? [shownLesson.lesson] : []
   const lessons = [...customLessons, ...listLessons()]
   const startFrom = (lesson: Lesson | undefined) => lesson && startCompositionFrom(lesson)
   return (
@@ -334,7 +335,7 @@ function ShareSection({ composition }: { composition: Composition }) {
       draft: {},
       simulated: lesson.simulated,
       lesson: lessonPosition,
-      ...omitHomeRoom(room),
+      ...toRoomAddressUnlessHome(room),
     }).href
   return (
     <Group gap={6}>

@@ -1,8 +1,8 @@
 /*
  * A *composition* is a lesson that a teacher is writing, in the form in which the composer edits
- * it: plain texts, and a complete configuration for each run. This file stores it, and converts it
- * to and from a lesson, in which a step and its *trials* (its buttons) hold only the settings that
- * differ.
+ * it: plain texts, and a complete configuration for each *run* (a button of a step). This file
+ * stores it, and converts it to and from a lesson. There, runs are called *trials*, and a step and
+ * its trials hold only the settings that differ.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
@@ -52,7 +52,10 @@ export interface ComposedStep {
   questions: string
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
-  /** Fields of the original lesson's step that the composer cannot edit, but preserves. */
+  /**
+   * The other fields of the original lesson's step, which the composer preserves but cannot edit.
+   * `seen` is the text that says what the step's runs have shown.
+   */
   others?: Partial<
     Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'panels' | 'tabs' | 'links'>
   >
@@ -198,7 +201,10 @@ export function moveStep(index: number, direction: -1 | 1): void {
   })
 }
 
-/** The oldest version of the settings whose releases can read a lesson with questions. */
+/**
+ * Every lesson states a version of the settings format, and a release of the lab opens only lessons
+ * up to its own version. This is the oldest version that supports questions.
+ */
 const MIN_VERSION_FOR_QUESTIONS = 4
 /** The oldest version that supports a lesson's audience and the charts of its steps. */
 const MIN_VERSION_FOR_AUDIENCE = 5

@@ -1,7 +1,8 @@
 /*
- * Reads a sweep file (docs/guides/sweeps.md), with helpful errors for common typing mistakes. A
- * place is a position in the file, such as `sweep.yaml:3:12 axes.alpha`, and every error names one.
- * A draft is a set of settings as text.
+ * Reads a sweep file (docs/guides/sweeps.md), with helpful errors for common typing mistakes. Its
+ * section `base` has the settings of all runs, `axes` the values to compare, and `tune` the values
+ * among which the best are searched. A *place* is a position in the file, such as `sweep.yaml:3:12
+ * axes.alpha`, and every error names one. A *draft* is a set of settings as text.
  */
 
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, Scalar } from 'yaml'
@@ -126,12 +127,12 @@ class SweepReader {
       }
     const name = sections.get('name')
     const { onnx, others: settings } = this.extractOnnx(this.readSectionPairs('base', sections))
-    const { source, others } = this.extractDataSource(settings)
+    const { source, others: basePairs } = this.extractDataSource(settings)
     const sweep = {
       name: isScalar(name) ? String(name.value) : this.file.replace(/^.*[\\/]|\.ya?ml$/g, ''),
       ...(source && { source }),
       ...(onnx && { onnx }),
-      base: others.flatMap(({ name, place, value }) => this.readEntry(name, place, value) ?? []),
+      base: basePairs.flatMap(({ name, place, value }) => this.readEntry(name, place, value) ?? []),
       axes: this.readAxes('axes', sections),
       tune: this.readAxes('tune', sections),
       trialLength: this.readTrialLength(sections),
@@ -211,6 +212,7 @@ class SweepReader {
     return undefined
   }
 
+  /** Reads the section `trialLength`: the length of a tuning run, as a fraction of a full run. */
   private readTrialLength(sections: ReadonlyMap<string, Node | null>): number | undefined {
     const node = sections.get('trialLength')
     if (node === undefined) return undefined
@@ -277,12 +279,15 @@ class SweepReader {
 
   /** Reads a setting with one value; null if it is wrong, which is added to the issues. */
   private readEntry(name: string, place: string, value: Node | null): SweepEntry | null {
+    // A setting with variants, such as `algorithm`, is written as an id, or as a mapping with an id
+    // and that variant's fields.
     const hasVariants = fieldByPath.has(`${name}.id`)
     if (!isField(name)) {
       this.addIssue(place, explainUnknownField(name))
       return null
     }
     if (hasVariants && isMap(value)) {
+      // A place ends with the setting's path, after its last space.
       const prefix = `${place.slice(place.lastIndexOf(' ') + 1)}.`
       const inner = this.readPairs(value, place, 'settings', prefix).flatMap(
         (pair) => this.readEntry(`${name}.${pair.name}`, pair.place, pair.value) ?? [],
@@ -413,6 +418,7 @@ class SweepReader {
     return pairs
   }
 
+  /** Joins two numbers that YAML has split at a decimal comma into one scalar, such as `0,05`. */
   private joinDecimal(whole: Scalar, decimals: Scalar): Scalar {
     const source = `${whole.source},${decimals.source}`
     const range = [

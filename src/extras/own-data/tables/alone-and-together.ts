@@ -46,7 +46,10 @@ export interface TableFindings {
   /** the comparison on the held-out rows of all tables */
   all: Comparison
   owners: (Comparison & { name: string })[]
-  /** the permutation importance of each column, highest first */
+  /**
+   * the columns, most important first; `share` is a column's fraction of the total permutation
+   * importance
+   */
   columns: { name: string; share: number }[]
 }
 
@@ -150,6 +153,7 @@ async function trainAlone(
     config: parseRunConfig({
       ...buildTableRecipe(layout, 1),
       ...sharedSettings,
+      /** For a table, the settings' "images" are its rows. */
       trainImages: Math.max(10, countImagesPerWorker(config)),
       evaluateEvery: 0,
     }),

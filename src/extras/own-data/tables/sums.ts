@@ -47,8 +47,9 @@ export function selectLabeledRows(table: Table, label: SelectedColumn): Table {
 
 /**
  * Returns a table's contribution to the sums: its row count, then for the label and each column the
- * count of each category, or three moments. It counts only categories that the table's own outline
- * lists, so that nobody can probe it for a rare value such as a name.
+ * count of each category, or three moments. A table's *outline* is what its owner has told the
+ * other tabs about it, and lists only categories that several rows share. Only those are counted,
+ * so that nobody can probe the table for a rare value such as a name.
  */
 export function computeTableSums(
   table: Table,
@@ -141,7 +142,8 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
         Math.sqrt(Number((sumOfSquares * count - valueSum * valueSum) / (count * count))) /
         Number(FIXED_POINT_ONE)
       const mean = Number(valueSum / count) / Number(FIXED_POINT_ONE)
-      // A column gets a missing-value indicator only if enough of its rows lack a value.
+      // `hasGaps` gives a column a second feature that marks missing values. It is set only if
+      // enough rows lack a value.
       const hasMissingValues = rowCount - Number(count) >= MIN_ROWS_PER_CATEGORY
       return deviation > 0
         ? {

@@ -26,6 +26,10 @@ const MIN_DRAG_PX = 8
  */
 const MIN_ZOOM_FRACTION = 0.005
 
+/**
+ * `incidents` (events such as a worker that left) and `freezes` (where BatchNorm freezes) are marks
+ * on the x axis. They are only passed on to `Plot`, which draws them.
+ */
 type Props = FrameInput &
   Pick<ChartProps, 'title' | 'xUnit' | 'stepOrRound' | 'format' | 'incidents' | 'freezes'> & {
     formatTick: ChartProps['format']
@@ -197,7 +201,9 @@ function Cursor({
     <>
       <line x1={x} x2={x} y2={frame.height} stroke="var(--axis)" />
       {lines.map(({ key, color, isLayer }) => {
-        const point = frame.toPixels(position.x, position[isLayer ? highKey(key) : key])
+        // In a stacked area chart, the dot sits on the layer's upper edge and not at its own value.
+        const dotKey = isLayer ? highKey(key) : key
+        const point = frame.toPixels(position.x, position[dotKey])
         return point && <circle key={key} cx={point[0]} cy={point[1]} r={2.5} fill={color} />
       })}
     </>

@@ -94,6 +94,8 @@ export async function readPackedImages(
       'dataset',
       `${folder} has the class ${quoteValue(overlongName)}; allowed: names of up to ${MAX_CLASS_NAME_LENGTH} characters`,
     )
+  // An extent holds the smallest and largest values that occur in one array of pixels. From all of
+  // them follows the pixel range: the two values that mean black and white.
   const extents = parts.flatMap(({ extent }) => extent ?? [])
   const { range, note } = inferPixelRange(extents)
   return {
@@ -140,7 +142,7 @@ async function readParts(
     chosenPaths.every(
       (file) => getExtension(file) === extension && !NUMBERED_FILE_PATTERN.test(file),
     )
-  if (!hasFilePerOwner) checkSingleDataset(folder, chosenPaths)
+  if (!hasFilePerOwner) refuseMixedDatasets(folder, chosenPaths)
   const readFile = await readerLoaders[extension]()
   const reserveMemory = createMemoryBudget(limits)
   const parts: Part[] = []
@@ -167,7 +169,7 @@ async function readParts(
   }
   // A file with several splits is a whole data set, so any other file must belong to another one.
   if (!hasFilePerOwner && chosenPaths.length > 1 && parts.length > chosenPaths.length)
-    checkSingleDataset(folder, chosenPaths, /* isKnownToBeMixed */ true)
+    throw createMixedDatasetsError(folder, chosenPaths[0], chosenPaths[1])
   const isLabeled = ({ labels }: Part) => labels.some((label) => label !== null)
   const describeLeftOut = (paths: readonly string[], reason: string) =>
     paths.length > 0 ? [`Left out ${formatNameList(paths)}, ${reason}`] : []
@@ -191,21 +193,17 @@ async function readParts(
  * Throws if the files seem to be from different data sets. The files of one data set have one
  * format, and their paths differ only in numbers and splits.
  */
-function checkSingleDataset(
-  folder: string,
-  files: readonly string[],
-  isKnownToBeMixed = false,
-): void {
+function refuseMixedDatasets(folder: string, files: readonly string[]): void {
   const toNamePattern = (file: string) => {
     const [words] = file.split(NUMBERED_FILE_PATTERN)
     return `${words.split(/[^a-z]+/i).filter((word) => word && !isSplitName(word))} ${getExtension(file)}`
   }
-  const foreignFile = isKnownToBeMixed
-    ? files[1]
-    : files.find((file) => toNamePattern(file) !== toNamePattern(files[0]))
-  if (foreignFile)
-    throw new LabError(
-      'dataset',
-      `${folder} has ${files[0]} and ${foreignFile}, which seem to be different data sets. Name the file or folder of one, or choose the partition owners if each is a client’s`,
-    )
+  const foreignFile = files.find((file) => toNamePattern(file) !== toNamePattern(files[0]))
+  if (foreignFile) throw createMixedDatasetsError(folder, files[0], foreignFile)
 }
+
+const createMixedDatasetsError = (folder: string, firstFile: string, foreignFile: string) =>
+  new LabError(
+    'dataset',
+    `${folder} has ${firstFile} and ${foreignFile}, which seem to be different data sets. Name the file or folder of one, or choose the partition owners if each is a client’s`,
+  )

@@ -65,8 +65,10 @@ export const teachTexts = {
   cameraRefused:
     'This page is not allowed to use the camera. Allow it in the address bar, or drop picture files instead.',
   cameraBusy: 'The camera does not answer. Another program may be using it.',
+  /** for a page on http, if no https address of the lab is known */
   cameraNeedsHttps:
     'Browsers only allow cameras on https pages. Start the lab with --lan, or choose picture files instead.',
+  /** for a page on http, if the lab also has an https address, which follows this text */
   cameraByHttps:
     'Browsers only allow cameras on https pages. Choose picture files instead, or open this page by https. If the browser warns about the certificate, choose Advanced and continue:',
   noCameraOnIphone:
@@ -81,6 +83,7 @@ export const teachTexts = {
     'Training and test images are used together here, and a fifth of all is set aside to test',
   scaledTwice: (count: number, side: number) =>
     `This page has kept ${formatPictureCount(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
+  /** logged when the pixel statistics for normalization cannot be measured on the user's images */
   notMeasured:
     'Real tabs tell each other nothing about their images, so these are normalized with the statistics of CIFAR-10.',
   unpacking: 'Opening the files',
@@ -181,8 +184,10 @@ export const teachTexts = {
   modelsDiffer: (together: string, alone: string) =>
     `Without the others, your model would have said ${alone} instead of ${together}.`,
 
+  /** the picture of a result that a pupil can save */
   card: {
     save: 'Card',
+    /** stands for the pupil's name if their tab has none */
     you: 'Somebody',
     hint: 'A picture of this answer, and of what you have taught the others',
     file: 'taught-together',
