@@ -181,13 +181,13 @@ export { resizeBicubic } from './data/resize.ts'
 export { createRowFormat, dequantizeFeature, quantizeFeature } from './data/rows.ts'
 export { cifarFormats, selectCifarFiles } from './data/sets/cifar-formats.ts'
 export {
-  datasetFormats,
   getFileFormat,
   isPublishedDatasetName,
   listMissingIdxFiles,
   listPublishedFiles,
   type PublishedDatasetName,
   publishedDatasetNames,
+  publishedDatasets,
   recognizeDatasetFiles,
   recognizeIdxFile,
   toOfficialIdxName,

@@ -24,7 +24,7 @@ it.each(methods)(
       await measureBytesPerStep(definition, backend, small),
       evaluateBytesFormula(definition.bytesPerStepFormula, small),
     ]
-    if (definition.compressors === 0) expect(measured).toBe(bytes)
+    if (definition.compressorCount === 0) expect(measured).toBe(bytes)
     else {
       // Each entry needs at least 4 bytes for its value and log2(e d / k) bits for its position.
       expect(measured).toBeLessThan(bytes * 0.65)

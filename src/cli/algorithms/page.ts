@@ -134,12 +134,12 @@ function renderIndex(): string {
     ({ reconstructedFrom }) => reconstructedFrom,
   )
   const communicationNames = { neighbors: 'gossip', everybody: 'global average', nobody: 'none' }
-  const rows = definitions.map(({ id, title, partners, compressors, reconstructedFrom }) => [
+  const rows = definitions.map(({ id, title, partners, compressorCount, reconstructedFrom }) => [
     `[${title}](#${slug(`${title} ${id}`)})`,
     `\`${id}\``,
     id === 'own-rule'
       ? 'any'
-      : `${communicationNames[partners]}${compressors > 0 ? ', compressed' : ''}`,
+      : `${communicationNames[partners]}${compressorCount > 0 ? ', compressed' : ''}`,
     reconstructedFrom ? 'yes' : '',
   ])
   return `Of the ${publishedAlgorithms.length} published algorithms, ${reconstructedAlgorithms.length} are **reconstructed**: their papers' formulas were not available, and each section says what they follow instead.

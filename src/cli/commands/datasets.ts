@@ -7,11 +7,11 @@ import path from 'node:path'
 import { Argument, Command } from 'commander'
 import {
   backbone,
-  datasetFormats,
   getFileFormat,
   LabError,
   type PublishedDatasetName,
   publishedDatasetNames,
+  publishedDatasets,
   speeches,
 } from '../../engine/index.ts'
 import { BACKBONE_NAME, ensureBackbone, prepareBackbone } from '../datasets/backbone.ts'
@@ -108,7 +108,7 @@ async function runForPublishedDataset(
   name: PublishedDatasetName,
   options: DatasetsOptions,
 ): Promise<void> {
-  const dataset = datasetFormats[name]
+  const dataset = publishedDatasets[name]
   const progressLine = createProgressLine(dataset.title)
   const existingDataset = await findFileDataset(datasetsFolder, name)
   if (existingDataset && !options.force && !options.from) {

@@ -10,7 +10,6 @@ import { prepareSpeeches } from '../../../setup/speeches.mjs'
 import {
   type Dataset,
   type DatasetManifest,
-  datasetFormats,
   getErrorMessage,
   getFileFormat,
   isPublishedDatasetName,
@@ -19,6 +18,7 @@ import {
   type PublishedDataset,
   prepareImages,
   publishedDatasetNames,
+  publishedDatasets,
   speeches,
 } from '../../engine/index.ts'
 import { datasetsFolder, downloadsFolder, isPackage, terminalCommand } from '../system/paths.ts'
@@ -243,7 +243,7 @@ export async function ensureDataset(
     )
   const preparedDataset = await findFileDataset(root, name)
   if (preparedDataset) return preparedDataset
-  const publishedDataset = datasetFormats[name]
+  const publishedDataset = publishedDatasets[name]
   try {
     await prepareDataset(publishedDataset, {
       root,

@@ -5,10 +5,10 @@
 
 import {
   backbone,
-  datasetFormats,
   getErrorMessage,
   type PublishedDatasetName,
   publishedDatasetNames,
+  publishedDatasets,
   speeches,
 } from '../../engine/index.ts'
 import type { DatasetStatus, DatasetStatuses } from '../../library/index.ts'
@@ -37,7 +37,7 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
 type PreparableName = PublishedDatasetName | typeof speeches.name | typeof BACKBONE_NAME
 
 const descriptionByName = {
-  ...datasetFormats,
+  ...publishedDatasets,
   [speeches.name]: speeches,
   [BACKBONE_NAME]: backbone,
 }
@@ -193,7 +193,7 @@ async function prepareMissing(
 ): Promise<unknown> {
   if (name === BACKBONE_NAME) return ensureBackbone(options)
   if (name === speeches.name) return ensureDataset(name, options)
-  const dataset = datasetFormats[name]
+  const dataset = publishedDatasets[name]
   return prepareDataset(dataset, {
     ...options,
     source: await findExistingCopy(dataset),

@@ -38,7 +38,7 @@ import {
 import { type RoomExtraFields, RoomFields } from './room-extras.ts'
 import { type Run, RunRefused } from './run.ts'
 import { RunHost } from './run-host.ts'
-import { KnownSentBytes } from './sent-so-far.ts'
+import { SentBytesByWorker } from './sent-so-far.ts'
 import type { ThreadEvent, WorkerOrder } from './worker-machine.ts'
 import { predictRoster } from './workers.ts'
 
@@ -82,7 +82,7 @@ export class RunCoordinator implements Run {
     extras: readonly RoomExtraFields[] = [],
   ) {
     this.fields = new RoomFields(extras)
-    const sentBytes = new KnownSentBytes(storage)
+    const sentBytes = new SentBytesByWorker(storage)
     this.worker = new OwnWorker(room, postOrder, sentBytes, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     const workerBeforeReload = this.worker.readFormerIdentity()

@@ -16,7 +16,7 @@ import {
 } from '../../engine/index.ts'
 import { hasUnknownType, type PeerId, type Room, splitIntoMessageBatches } from '../../p2p/index.ts'
 import { type RunMessage, type RunStatus, readRoomPlan } from './plan.ts'
-import type { KnownSentBytes } from './sent-so-far.ts'
+import type { SentBytesByWorker } from './sent-so-far.ts'
 import { findWorkerNumber } from './workers.ts'
 
 const EVENTS_PER_MESSAGE = 500
@@ -59,7 +59,7 @@ export class MetricsRelay {
 
   constructor(
     private readonly room: Room,
-    readonly sentBytes: KnownSentBytes,
+    readonly sentBytes: SentBytesByWorker,
   ) {}
 
   onEvents(handler: (events: MetricEvent[]) => void): () => void {
@@ -214,7 +214,7 @@ export class MetricsRelay {
 
 /**
  * Returns the events that another tab has sent, without kinds that only newer versions know. Null
- * if one of them cannot be of this run.
+ * if one of them is invalid for this run.
  */
 export function readEvents(
   { workers, config }: RunStatus,

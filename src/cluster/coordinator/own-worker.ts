@@ -8,7 +8,7 @@
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import { listPartners } from '../worker/partners.ts'
 import { type About, isActive, parseFormerIdentity, type RunStatus } from './plan.ts'
-import { chooseLaterCount, type KnownSentBytes } from './sent-so-far.ts'
+import { chooseLaterCount, type SentBytesByWorker } from './sent-so-far.ts'
 import {
   advanceWorker,
   initialWorkerState,
@@ -28,7 +28,7 @@ export class OwnWorker {
   constructor(
     private readonly room: Room,
     private readonly postOrder: (order: WorkerOrder) => void,
-    private readonly sentBytes: KnownSentBytes,
+    private readonly sentBytes: SentBytesByWorker,
     private readonly storage?: TabStorage,
   ) {}
 

@@ -33,7 +33,7 @@ export function chooseLaterCount(first?: SentSoFar, second?: SentSoFar): SentSoF
 }
 
 /** What each worker of the room's run has sent, as far as this tab knows. */
-export class KnownSentBytes {
+export class SentBytesByWorker {
   private counts: CountsOfRun | undefined
   private isStored = true
 

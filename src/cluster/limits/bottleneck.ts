@@ -313,7 +313,7 @@ async function estimateUplinkSpeed(
  */
 function listTrafficChanges({ config, oneBrowser }: RunPace): SettingChange[] {
   const { algorithm, links } = config
-  const { partners, compressors: compressorCount = 0 } = findAlgorithm(algorithm) ?? {}
+  const { partners, compressorCount = 0 } = findAlgorithm(algorithm) ?? {}
   const changes: SettingChange[] = []
   if (oneBrowser && links === 'webrtc')
     changes.push({

@@ -50,7 +50,7 @@ const VECTORS_FOR_CLIENT_SUM = 5
 
 async function estimateMemory(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
-  const { countPlanBytes, MAX_KERNEL_BYTES: maxWasmBytes } = await loadPlanBytes()
+  const { countPlanBytes, MAX_WASM_MEMORY_BYTES: maxWasmBytes } = await loadPlanBytes()
   const inputFormat = resolveInputFormat(config)
   const model = buildTrainedModel({ ...config, ...inputFormat })
   const vectorBytes = Float32Array.BYTES_PER_ELEMENT * model.size

@@ -57,7 +57,7 @@ const table = (rows: number, from: number, to: number, salt: number) =>
   )
 
 async function caseOf(
-  { id, hyperparameters: schema, compressors }: AlgorithmDefinition,
+  { id, hyperparameters: schema, compressorCount }: AlgorithmDefinition,
   topology: Graph,
   other = '',
 ) {
@@ -82,7 +82,7 @@ async function caseOf(
     algorithm,
     ...run,
     problem: { kind: 'quadratic', ...problem },
-    ...(compressors > 0 && { compressor: { id: 'top-k', k: KEPT } }),
+    ...(compressorCount > 0 && { compressor: { id: 'top-k', k: KEPT } }),
     topology: { kind: topology, mixingPerStep: matrices },
     checkpoints: (await runRuleInFloat64(algorithm, { ...run, problem, matrices, kept: KEPT }))
       .filter(({ step }) => CHECKPOINTS.includes(step))

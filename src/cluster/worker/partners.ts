@@ -94,7 +94,7 @@ const spectralGapCache = new Map<string, number | null>()
 export function computeSpectralGap(config: RunConfig): number | null {
   const { algorithm, topology, graph, workers, participation } = config
   if (participation < 1) return null
-  const mixesLazily = findAlgorithm(algorithm)?.mixesLazily ?? false
+  const mixesLazily = findAlgorithm(algorithm)?.usesLazyMixingMatrix ?? false
   const key = `${topology} ${workers} ${mixesLazily} ${graph}`
   if (!spectralGapCache.has(key)) {
     const computeGap = () =>
@@ -116,7 +116,7 @@ export function createMixingSchedule(
   const matrices = new Map<number, MixingMatrix>()
   const buildFixedMatrix = (workerCount: number) => {
     const matrix = mixingMatrix(chooseTopology(config, workerCount), workerCount)
-    return findAlgorithm(config.algorithm)?.mixesLazily ? makeLazy(matrix) : matrix
+    return findAlgorithm(config.algorithm)?.usesLazyMixingMatrix ? makeLazy(matrix) : matrix
   }
   const getFullMatrix = (workerCount: number, round: number) => {
     if (isTimeVarying(config.topology))

@@ -124,12 +124,14 @@ export class WorkerExchange extends Exchange {
       mixing: (size) => getMixingMatrix(size, getGossipRound()),
     })
     this.refusals = refusalCounts
-    // `tracksSums` is set for algorithms that rely on a sum over the workers that gossip preserves,
+    // `reliesOnConservedSum` is set for algorithms that rely on a sum over the workers that gossip preserves,
     // as gradient tracking does.
-    const { partners, tracksSums } = findAlgorithm(config.algorithm) ?? {}
+    const { partners, reliesOnConservedSum } = findAlgorithm(config.algorithm) ?? {}
     // The damage of a simulated attack is what its experiment measures, so it is not repaired.
     const reliesOnEveryFrame =
-      config.attack === 'none' && partners === 'neighbors' && (tracksSums || usesCompressor(config))
+      config.attack === 'none' &&
+      partners === 'neighbors' &&
+      (reliesOnConservedSum || usesCompressor(config))
     this.needsRepair = () => {
       const haveRefusalsEnded = getGossipRound() > lastRefusal.round + 1
       if (haveRefusalsEnded) lastRefusal.round = Number.POSITIVE_INFINITY
@@ -176,7 +178,7 @@ export class WorkerExchange extends Exchange {
 export const sendersLearnOfDrops = (config: RunConfig): boolean =>
   config.dropRate > 0 &&
   getRunBehavior(config).losesBothDirections &&
-  Boolean(findAlgorithm(config.algorithm)?.tracksSums)
+  Boolean(findAlgorithm(config.algorithm)?.reliesOnConservedSum)
 
 /**
  * Decides whether a message is lost. The result is the same in tabs, in the simulation with any

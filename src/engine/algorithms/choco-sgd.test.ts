@@ -34,7 +34,7 @@ it.each([false, true])(
       mix: async () => {},
       beginMix: async () => async () => {},
       average: async () => {},
-      async makeCommon(vectors) {
+      async makeEqualOnAllWorkers(vectors) {
         for (const vector of Object.values(vectors)) {
           const own = await vector.read()
           vector.write(mean(own, await swap(own)))

@@ -35,7 +35,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'It mixes as exactly as on a fixed graph. A worker keeps one vector per neighbor it has met: a copy of that neighbor’s public model. When two meet again, each sends what the other has missed.',
   takesOptimizer: true,
   lacksMomentum: true,
-  compressors: 1,
+  compressorCount: 1,
   whyNoRobustAggregation:
     'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,
@@ -60,9 +60,9 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       // models apart.
       async onRosterChange(context) {
         const meanModel = scratch.set(x)
-        // `makeCommon` averages the vector over all workers. It is sent under the key `residual`,
+        // `makeEqualOnAllWorkers` averages the vector over all workers. It is sent under the key `residual`,
         // because a vector that is sent as `model` would be kept as this worker's model.
-        await context.makeCommon({ residual: meanModel })
+        await context.makeEqualOnAllWorkers({ residual: meanModel })
         copies.restart(meanModel)
       },
     }

@@ -53,7 +53,7 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'everybody',
   whyNoSecureAggregation:
     'Its workers never share one model from which all could continue when one of them leaves.',
-  compressors: 2,
+  compressorCount: 2,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, nesterov, resetInterval }, { model: x, memory, compressor, resetCompressor }) {
@@ -82,7 +82,7 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
       },
       async onRosterChange(context) {
         const commonPart = p.set(x).add(-1, e)
-        await context.makeCommon({ model: commonPart })
+        await context.makeEqualOnAllWorkers({ model: commonPart })
         x.set(commonPart).add(1, e)
       },
     }

@@ -29,7 +29,7 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   staleVectorsNote:
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, nesterov }, { model: x, memory }) {

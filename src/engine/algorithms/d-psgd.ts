@@ -26,7 +26,7 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   takesOptimizer: true,
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: () => 1,

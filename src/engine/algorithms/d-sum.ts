@@ -39,7 +39,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   staleVectorsNote:
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   // It compresses nothing itself, but a run may compress these vectors for it.
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model', 'momentum'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -34,9 +34,9 @@ export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
       'It needs a fixed, symmetric mixing matrix: on other graphs the models drift further and further apart.',
     own: { needs: 'a symmetric matrix', fits: ({ isSymmetric }) => isSymmetric },
   },
-  mixesLazily: true,
+  usesLazyMixingMatrix: true,
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   // Global update tracking (GUT) applies a share mu of the same correction; D2 applies all of it.

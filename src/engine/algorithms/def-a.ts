@@ -28,7 +28,7 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - average(c)`,
   commonModel: true,
   partners: 'everybody',
-  compressors: 1,
+  compressorCount: 1,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, lambda }, { model: x, memory, compressor }) {
@@ -48,7 +48,7 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
       },
       // Some workers may have taken the step in which others were interrupted, so the models can
       // differ.
-      onRosterChange: (context) => context.makeCommon({ model: x }),
+      onRosterChange: (context) => context.makeEqualOnAllWorkers({ model: x }),
       evaluationPoint: (into) => void into.set(x).add(-1, e),
     }
   },

@@ -43,7 +43,7 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   commonModel: true,
   partners: 'everybody',
   sendsOnlySums: true,
-  compressors: 1,
+  compressorCount: 1,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, masking }, { model: x, memory, compressor }) {
@@ -62,7 +62,7 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
       },
       // Some workers may have taken the step in which others were interrupted, so the models can
       // differ.
-      onRosterChange: (context) => context.makeCommon({ model: x }),
+      onRosterChange: (context) => context.makeEqualOnAllWorkers({ model: x }),
     }
   },
 }

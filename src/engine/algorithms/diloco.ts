@@ -46,7 +46,7 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'everybody',
   takesOptimizer: true,
   weighsByImages: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

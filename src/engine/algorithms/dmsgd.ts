@@ -29,8 +29,8 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'everybody',
   sendsOnlySums: true,
   takesOptimizer: true,
-  estimateLines: [exchange`g_i \leftarrow ${meanOverWorkers`g_j`}`],
-  compressors: 0,
+  meanGradientEquations: [exchange`g_i \leftarrow ${meanOverWorkers`g_j`}`],
+  compressorCount: 0,
   compressible: ['gradient'],
   hyperparameters,
   stepsPerRound: () => 1,
@@ -49,8 +49,8 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       // optimizers can differ.
       async onRosterChange(context) {
         if ((parts.optimizer?.id ?? 'sgd') === 'sgd')
-          return context.makeCommon({ model: x, momentum: memory.findVector('m') })
-        await context.makeCommon({ model: x })
+          return context.makeEqualOnAllWorkers({ model: x, momentum: memory.findVector('m') })
+        await context.makeEqualOnAllWorkers({ model: x })
         takeStep.restart()
       },
     }

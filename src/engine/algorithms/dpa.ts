@@ -89,7 +89,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   timeVaryingTopologyNote: REDUCED_PULL_NOTE,
   recipe: { plain: { learningRate: 0.1 }, rateFactor: 8, schedule: 'constant' },
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create: (hyperparameters, parts) =>
@@ -162,6 +162,6 @@ export function createDpa(
       if (mixesModel) await context.mix({ model: x })
       fastIterateLead.set(y).add(-1, x)
     },
-    onRosterChange: (context) => context.makeCommon({ tracker: fastIterateLead }),
+    onRosterChange: (context) => context.makeEqualOnAllWorkers({ tracker: fastIterateLead }),
   }
 }

@@ -35,7 +35,7 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange: 'The common direction becomes the mean over the workers that are present.',
   commonModel: true,
   partners: 'everybody',
-  compressors: 1,
+  compressorCount: 1,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta }, { model: x, memory, compressor }) {
@@ -55,7 +55,7 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x.add(-context.learningRate, meanEstimate)
       },
       async onRosterChange(context) {
-        await context.makeCommon({ model: x })
+        await context.makeEqualOnAllWorkers({ model: x })
         meanEstimate.set(ownEstimate)
         await context.average({ momentum: meanEstimate })
       },

@@ -85,7 +85,7 @@ export function defineAdaptiveAlgorithm(
     takesOptimizer: true,
     weighsByImages: true,
     samplesWorkers: true,
-    compressors: 0,
+    compressorCount: 0,
     compressible: ['model'],
     hyperparameters,
     stepsPerRound: ({ localSteps }) => localSteps,

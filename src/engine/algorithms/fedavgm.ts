@@ -32,7 +32,7 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   takesOptimizer: true,
   weighsByImages: true,
   samplesWorkers: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -46,7 +46,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   samplesWorkers: true,
   keptByClients: ['own'],
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
@@ -79,7 +79,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
       },
       async onRosterChange(context) {
         x.add(-1, u)
-        await context.makeCommon({ model: x })
+        await context.makeEqualOnAllWorkers({ model: x })
         u.set(p)
         // u becomes the mean of p over the present workers. It is sent under the key `momentum`.
         await context.average({ momentum: u })

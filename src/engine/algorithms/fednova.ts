@@ -37,7 +37,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   samplesWorkers: true,
   clientsSendMore: true,
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -38,7 +38,7 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   weighsByImages: true,
   samplesWorkers: true,
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

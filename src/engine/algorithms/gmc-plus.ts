@@ -31,7 +31,7 @@ export const gmcPlus: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange: 'The momentum restarts at zero.',
   commonModel: true,
   partners: 'everybody',
-  compressors: 1,
+  compressorCount: 1,
   hyperparameters,
   stepsPerRound: () => 1,
   create: createGmc,

@@ -29,7 +29,7 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
   commonModel: true,
   partners: 'everybody',
   sendsOnlySums: true,
-  compressors: 1,
+  compressorCount: 1,
   denseDown: true,
   hyperparameters,
   stepsPerRound: () => 1,
@@ -46,7 +46,7 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
         m.scale(beta).addMessage(1, meanMessage)
         x.add(-context.learningRate, m)
       },
-      onRosterChange: (context) => context.makeCommon({ model: x, momentum: m }),
+      onRosterChange: (context) => context.makeEqualOnAllWorkers({ model: x, momentum: m }),
     }
   },
 }

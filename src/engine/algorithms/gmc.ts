@@ -31,7 +31,7 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   commonModel: true,
   partners: 'everybody',
   sendsOnlySums: true,
-  compressors: 1,
+  compressorCount: 1,
   hyperparameters,
   stepsPerRound: () => 1,
   create: createGmc,
@@ -69,7 +69,7 @@ export function createGmc(
     // Some workers may have taken the step in which others were interrupted, so the models can
     // differ, and so can the last direction.
     async onRosterChange(context) {
-      await context.makeCommon({ model: x })
+      await context.makeEqualOnAllWorkers({ model: x })
       q.value = null
     },
   }

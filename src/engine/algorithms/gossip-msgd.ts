@@ -30,7 +30,7 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   staleVectorsNote:
     'Late models and momenta pull their means back slightly, less so as the learning rate falls.',
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, option }, { model: x, memory }) {

@@ -28,17 +28,17 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix(x - eta v)
       v = mix(v)`,
   partners: 'neighbors',
-  tracksSums: true,
+  reliesOnConservedSum: true,
   timeVaryingTopologyNote:
     'The trackers sum to the gradients for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   takesOptimizer: true,
-  estimateLines: [
+  meanGradientEquations: [
     exchange`v_i \leftarrow \textstyle\sum_j W_{ij}\, (v_j + g_j - g_j^{\text{before}})`,
     exchange`x_i \leftarrow \textstyle\sum_j W_{ij}\, x_j`,
     line`g_i^{\text{before}} \leftarrow g_i, \quad g_i \leftarrow v_i`,
   ],
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model', 'tracker'],
   hasCloseModels: true,
   hyperparameters,

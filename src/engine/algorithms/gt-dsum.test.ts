@@ -32,7 +32,7 @@ it('reports the mean gradient of the steps taken, also in a round that ends earl
     mix: async ({ tracker }) => void meanGradients.push(...((await tracker?.read()) ?? [])),
     beginMix: async () => async () => {},
     average: async () => {},
-    makeCommon: async () => {},
+    makeEqualOnAllWorkers: async () => {},
     averageMessage: async (message) => message,
     mixMessages: async (messages) => [...messages],
     neighbors: () => [],

@@ -74,10 +74,10 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:
         x = mix(x), m = mix(m), c = mix(g_mean + c) - g_mean`,
   partners: 'neighbors',
-  tracksSums: true,
+  reliesOnConservedSum: true,
   timeVaryingTopologyNote:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model', 'momentum', 'tracker'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -33,7 +33,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange:
     'Its memory only fits the old mixing matrix, so it restarts with a step of D-PSGD.',
   partners: 'neighbors',
-  tracksSums: true,
+  reliesOnConservedSum: true,
   topologies: {
     names: ['ring', 'complete', 'chain', 'star'],
     reason:
@@ -44,7 +44,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
     },
   },
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ mu }, { model: x, memory }) {

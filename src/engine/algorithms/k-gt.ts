@@ -27,11 +27,11 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
         c = c + mix(z) - z
         x = mix(x_start) - K eta_mean mix(z)`,
   partners: 'neighbors',
-  tracksSums: true,
+  reliesOnConservedSum: true,
   timeVaryingTopologyNote:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {

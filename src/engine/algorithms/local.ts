@@ -21,7 +21,7 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${formatStepDirection('m', nesterov)}`,
   partners: 'nobody',
   takesOptimizer: true,
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create(momentum, parts) {

@@ -24,10 +24,10 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
       x = mix(x) - eta (u - c)
       c = mix(c - u) + u`,
   partners: 'neighbors',
-  tracksSums: true,
+  reliesOnConservedSum: true,
   timeVaryingTopologyNote:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta }, { model: x, memory }) {

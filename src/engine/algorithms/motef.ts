@@ -35,13 +35,13 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
       d = compress(x - h), h = h + d, n = n + mix(d)`,
   whenMembersChange: 'All public copies restart from the mean model and the mean tracker.',
   partners: 'neighbors',
-  tracksSums: true,
+  reliesOnConservedSum: true,
   topologies: {
     names: ['ring', 'complete', 'torus', 'exponential', 'chain', 'star'],
     reason:
       'It needs a fixed mixing matrix: a worker keeps a running sum of its neighbors’ messages, weighted by that matrix.',
   },
-  compressors: 1,
+  compressorCount: 1,
   whyNoRobustAggregation:
     'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,
@@ -78,12 +78,12 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
         await centerAcrossWorkers(v, scratch, context)
         v.add(1, m)
         scratch.set(v)
-        await context.makeCommon({ tracker: scratch })
+        await context.makeEqualOnAllWorkers({ tracker: scratch })
         trackerCopies.restart(scratch)
         // The model's copy is sent as a residual, because a vector that is sent as `model` would be
         // kept as this worker's model.
         scratch.set(x)
-        await context.makeCommon({ residual: scratch })
+        await context.makeEqualOnAllWorkers({ residual: scratch })
         modelCopies.restart(scratch)
       },
       correction(into) {

@@ -42,7 +42,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   timeVaryingTopologyNote:
     'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
   takesOptimizer: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

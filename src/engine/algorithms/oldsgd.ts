@@ -38,7 +38,7 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   timeVaryingTopologyNote:
     'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   takesOptimizer: true,
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, localSteps }, parts) {

@@ -27,7 +27,7 @@ export function createWithOuterStep(
       start.set(x)
     },
     async onRosterChange(context) {
-      await context.makeCommon({ model: x, ...outerState })
+      await context.makeEqualOnAllWorkers({ model: x, ...outerState })
       start.set(x)
     },
   }

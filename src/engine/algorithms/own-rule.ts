@@ -53,7 +53,7 @@ export const ownRule: OwnRule = {
   whenMembersChange: 'All vectors except the models begin again, as at the start.',
   partners: 'neighbors',
   timeVaryingTopologyNote: 'Whether it suits changing neighbors depends on its lines.',
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   // A rule that communicates in every step has rounds of one step.
   stepsPerRound: ({ rule }) => {
@@ -89,7 +89,7 @@ export function defineOwnRule(text: string): OwnRule {
   return {
     ...ownRule,
     partners: exchangeKind === null ? 'nobody' : partnersByExchange[exchangeKind],
-    compressors: compressedMessageCount > 0 ? 1 : 0,
+    compressorCount: compressedMessageCount > 0 ? 1 : 0,
     whatIsSent: describeWhatIsSent(
       exchangeKind,
       sentPerStep,

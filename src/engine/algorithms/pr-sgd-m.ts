@@ -26,7 +26,7 @@ export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${formatStepDirection('u', option === 'nesterov')}
       every K steps:  u = average(u), x = average(x)`,
   partners: 'everybody',
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model', 'momentum'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

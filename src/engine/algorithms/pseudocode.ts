@@ -3,7 +3,8 @@
  * `engine/rules`, so it can be typeset as equations, run in tests, and edited into a user's own
  * rule.
  *
- * `pull` is the share of gossip's movement that a quasi-global momentum takes up (pull.ts).
+ * Quasi-global momentum adds the change that gossip makes to a model to its momentum, multiplied by
+ * a factor called `pull` (pull.ts). Some pseudocode prints that factor.
  */
 
 import { type OptimizerConfig, optimizers } from '../optimizers/index.ts'
@@ -102,8 +103,8 @@ export function buildEquations(
     })
   if (optimizer.id === 'sgd' || !definition.takesOptimizer) return equations
   const { lines: optimizerLines } = optimizers[optimizer.id]
-  if (definition.estimateLines)
-    return { point: 'x_i', step: [...definition.estimateLines, ...optimizerLines] }
+  if (definition.meanGradientEquations)
+    return { point: 'x_i', step: [...definition.meanGradientEquations, ...optimizerLines] }
   // The local step consists of the lines that update the model or its momentum, up to and including
   // the first update of the model.
   const modelUpdateIndex = equations.step.findIndex(({ tex }) => tex.startsWith('x_i '))

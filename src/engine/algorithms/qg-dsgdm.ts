@@ -35,7 +35,7 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   timeVaryingTopologyNote:
     'The momentum follows the movement of the mixed model, whichever neighbors it was mixed with.',
-  compressors: 0,
+  compressorCount: 0,
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, mu, nesterov }, { model: x, memory }) {

@@ -32,7 +32,7 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = mix(x)`,
   partners: 'neighbors',
   timeVaryingTopologyNote: REDUCED_PULL_NOTE,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -43,7 +43,7 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   timeVaryingTopologyNote: REDUCED_PULL_NOTE,
   recipe: { plain: { learningRate: 0.0125, schedule: 'linear' }, rateFactor: 0.5 },
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   // The mean model has a momentum of beta + mu.

@@ -36,7 +36,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   takesOptimizer: true,
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   topologies: {
     names: ['chain', 'star'],
     reason:

@@ -33,7 +33,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   /** This is the key of `ownVariate` in the memory. */
   keptByClients: ['own'],
   lacksMomentum: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model', 'tracker'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

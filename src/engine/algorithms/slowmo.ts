@@ -36,7 +36,7 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = x_start - slowLr eta u`,
   partners: 'everybody',
   takesOptimizer: true,
-  compressors: 0,
+  compressorCount: 0,
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -51,7 +51,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'No worker keeps the last common model, from which all could continue when one of them leaves.',
   partners: 'everybody',
   takesOptimizer: true,
-  compressors: 1,
+  compressorCount: 1,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, errorBeta, outerLr, localSteps, overSenders }, parts) {
@@ -72,7 +72,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         roundStartModel.set(x)
       },
       async onRosterChange(context) {
-        await context.makeCommon({ model: x })
+        await context.makeEqualOnAllWorkers({ model: x })
         roundStartModel.set(x)
       },
     }

@@ -105,7 +105,7 @@ export interface RosterChangeContext extends StepContext {
    * Makes vectors that should be equal on all workers equal again: replaces them by the mean over
    * the workers that stayed.
    */
-  makeCommon(vectors: ExchangedVectors): Promise<void>
+  makeEqualOnAllWorkers(vectors: ExchangedVectors): Promise<void>
 }
 
 /** A sum of models, and the number of models in it. */
@@ -187,7 +187,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * whether it gossips with (I + W) / 2 on fixed graphs, because it diverges with the eigenvalues
    * near -1 that W can have
    */
-  mixesLazily?: true
+  usesLazyMixingMatrix?: true
   /** one sentence for the dashboard and the docs */
   whatIsSent: string
   /**
@@ -236,7 +236,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * If the optimizer gets an estimate of the mean gradient in place of the worker's own: the lines
    * in TeX that make it.
    */
-  estimateLines?: Equations['step']
+  meanGradientEquations?: Equations['step']
   /** whether it has no momentum, and so needs the larger learning rates of plain SGD */
   lacksMomentum?: true
   /**
@@ -282,7 +282,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    */
   weighsByImages?: true
   /** number of compressors that it uses: none, `compressor`, or `resetCompressor` too */
-  compressors: 0 | 1 | 2
+  compressorCount: 0 | 1 | 2
   /**
    * the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them
    * (compressed/updates.ts)
@@ -292,7 +292,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * Whether it relies on a sum over the workers that gossip preserves, and that a message lost in
    * one direction would change permanently.
    */
-  tracksSums?: true
+  reliesOnConservedSum?: true
   /**
    * whether all workers take nearly the same steps, so that one bit for each change of a model is
    * enough beside a quantized tracker

@@ -15,7 +15,7 @@ import {
 import { type OwnImageSettings, resolveOwnImageFormat } from './own-format.ts'
 import { textFormat } from './passages.ts'
 import { createRowFormat } from './rows.ts'
-import { datasetFormats, type PublishedDatasetName } from './sets/index.ts'
+import { type PublishedDatasetName, publishedDatasets } from './sets/index.ts'
 import { shapes10 } from './shapes10.ts'
 import { speeches } from './speeches.ts'
 
@@ -46,7 +46,7 @@ export function resolveInputFormat(settings: InputSettings): RunInputFormat {
   const { dataset, classNames, table, startFrom } = settings
   if (dataset === 'own-table') return toTableInputFormat(parseTableLayout(table))
   const datasetFormat = {
-    ...datasetFormats,
+    ...publishedDatasets,
     shapes10: shapes10.manifest,
     speeches,
     own: { ...resolveOwnImageFormat(settings), classNames },

@@ -6,7 +6,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import type { ImageRecords, PublishedDataset } from './dataset.ts'
-import { datasetFormats, isPublishedDatasetName } from './sets/index.ts'
+import { isPublishedDatasetName, publishedDatasets } from './sets/index.ts'
 
 /**
  * Returns the positions of the training files in their official order. Each file is recognized by
@@ -32,7 +32,7 @@ const hashLabels = (file: ImageRecords): string =>
  */
 export function describeUnofficialOrder(dataset: string, orderChecksum: number): string | null {
   if (!isPublishedDatasetName(dataset)) return null
-  const { title, officialOrder }: PublishedDataset = datasetFormats[dataset]
+  const { title, officialOrder }: PublishedDataset = publishedDatasets[dataset]
   if (!officialOrder || officialOrder.checksum === orderChecksum) return null
   return `This copy of ${title} does not have all training images in the official order, so a partition's indices may select other images than in torchvision. The command "datasets" prepares it again with --force, or from the official files with --from.`
 }

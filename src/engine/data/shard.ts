@@ -17,7 +17,7 @@ import {
   type Piece,
 } from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
-import { datasetFormats, isPublishedDatasetName } from './sets/index.ts'
+import { isPublishedDatasetName, publishedDatasets } from './sets/index.ts'
 
 /**
  * Examples of any modality. `images` has their features as bytes, [count, height, width, channels],
@@ -209,7 +209,7 @@ async function readOwnersByClass(
 ): Promise<Uint32Array[]> {
   if (!trainOwners) {
     const ownersFile =
-      isPublishedDatasetName(manifest.name) && datasetFormats[manifest.name].ownersFile
+      isPublishedDatasetName(manifest.name) && publishedDatasets[manifest.name].ownersFile
     const advice = ownersFile
       ? `prepare it from ${ownersFile}, which does, or choose another partition`
       : 'choose another'

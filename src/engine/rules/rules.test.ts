@@ -320,7 +320,7 @@ it.each([
       gradient: async () => gradient,
       mix: async () => {},
       average: async () => {},
-      makeCommon: async (vectors: object) => void common.push(...Object.keys(vectors)),
+      makeEqualOnAllWorkers: async (vectors: object) => void common.push(...Object.keys(vectors)),
     } as Partial<RosterChangeContext> as RosterChangeContext
     await worker.step(context)
     await worker.onRosterChange(context)

@@ -129,7 +129,7 @@ export const usesCompressor = ({
   algorithm,
   compressUpdates = false,
 }: CompressionSettings): boolean =>
-  compressUpdates || Boolean(findAlgorithm(algorithm)?.compressors)
+  compressUpdates || Boolean(findAlgorithm(algorithm)?.compressorCount)
 
 /**
  * Returns the graph along which a run's vectors travel: the topology if neighbors gossip, that of

@@ -66,10 +66,10 @@ async function settleOnce(parts: TrainerParts): Promise<void> {
   clients?.forgetClientStates()
   await device.current.algorithm.onRosterChange(
     /**
-     * `makeCommon` averages with `averageOverStayed`. So with simulated clients, the algorithm's
+     * `makeEqualOnAllWorkers` averages with `averageOverStayed`. So with simulated clients, the algorithm's
      * averages also copy from the leader.
      */
-    clients ? { ...context, average: context.makeCommon } : context,
+    clients ? { ...context, average: context.makeEqualOnAllWorkers } : context,
   )
   progress.joinKind = 'stayed'
 }

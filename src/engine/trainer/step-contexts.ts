@@ -111,7 +111,7 @@ export class StepContexts {
     this.pendingMix = null
     return {
       ...this.create(step),
-      makeCommon: (vectors) =>
+      makeEqualOnAllWorkers: (vectors) =>
         rounds.runOnVectors(step, modelState.attachTo(vectors), averageOverStayed),
       average: (algorithmVectors, algorithmScalars) => {
         const vectors = modelState.attachTo(algorithmVectors)

@@ -4,10 +4,10 @@
  */
 
 import {
-  datasetFormats,
   findStandardName,
   getProgressUnit,
   namedRecipes,
+  publishedDatasets,
   type RecipeName,
   type RunConfig,
   type StepOrRound,
@@ -58,7 +58,7 @@ export function getFieldUnit(path: string, progressUnit: StepOrRound): string | 
 /** The labels of the values of all settings. The comments name the setting of each group. */
 const optionLabels: Record<string, string> = {
   // dataset
-  ...Object.fromEntries(Object.values(datasetFormats).map(({ name, title }) => [name, title])),
+  ...Object.fromEntries(Object.values(publishedDatasets).map(({ name, title }) => [name, title])),
   shapes10: 'Shapes-10 (built in)',
   speeches: `${speeches.title} (text)`,
   own: 'Your own images',

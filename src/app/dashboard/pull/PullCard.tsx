@@ -92,9 +92,9 @@ function describeDirections(
   { config }: ShownRun,
 ): string {
   if (directionAngle === null) return ''
-  // `tracksSums` marks algorithms that rely on a sum over the workers that gossip preserves.
+  // `reliesOnConservedSum` marks algorithms that rely on a sum over the workers that gossip preserves.
   const usesGradientTracking =
-    findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
+    findAlgorithm(config.algorithm)?.reliesOnConservedSum && config.algorithm.trackingStrength !== 0
   if (directionAngle < MAX_ALIGNED_DEGREES)
     return usesGradientTracking
       ? 'With tracking, all follow the mean gradient.'

@@ -2,9 +2,9 @@ import { Button, Group, Progress, Stack } from '@mantine/core'
 import { useEffect } from 'react'
 import {
   backbone,
-  datasetFormats,
   isPublishedDatasetName,
   listPublishedFiles,
+  publishedDatasets,
   usesBackbone,
 } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
@@ -44,7 +44,7 @@ export function Datasets() {
           )}
           {message && <p className="dim">{message}</p>}
           {state === 'unavailable' && isPublishedDatasetName(name) && (
-            <p className="dim">{runTexts.drop(listPublishedFiles(datasetFormats[name]))}</p>
+            <p className="dim">{runTexts.drop(listPublishedFiles(publishedDatasets[name]))}</p>
           )}
           {state === 'unavailable' && canRequest && (
             <Button size="compact-sm" variant="default" onClick={() => void requestDataset(name)}>

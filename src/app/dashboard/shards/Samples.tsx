@@ -8,7 +8,7 @@ import { useInsight } from '../../lab/predictions/insight-store.ts'
 import {
   countSamples,
   MAX_SAMPLES_PER_CLASS,
-  type PlannedPartition,
+  type PlannedPartitionSettings,
   sampleShards,
 } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
@@ -65,7 +65,7 @@ export function useSamples(
   // The partition is serialized so that the effect compares it by value.
   const partitionJson = JSON.stringify(isEnabled && !isUserData ? config : null)
   useEffect(() => {
-    const partition: PlannedPartition | null = JSON.parse(partitionJson)
+    const partition: PlannedPartitionSettings | null = JSON.parse(partitionJson)
     if (!partition) return setSamples(NO_SAMPLES)
     let isCurrent = true
     const show = (urls: SampleUrls) => {
@@ -96,7 +96,7 @@ export function useSamples(
  */
 export function useOwnSamples(
   runId: string | undefined,
-  config: PlannedPartition | null,
+  config: PlannedPartitionSettings | null,
 ): SampleUrls {
   const replayImages = useLab(({ replay }) => replay?.insight?.pictures)
   const liveImages = useInsight(({ runId: insightRunId, insight }) =>

@@ -15,7 +15,7 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { type Column, HeatTable, MAX_COLUMNS_WITH_NUMBERS } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { type PlannedPartition, sampleTexts } from '../../lab/run/planned-shards.ts'
+import { type PlannedPartitionSettings, sampleTexts } from '../../lab/run/planned-shards.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 import { abbreviateWorkerName, isShowingTextRun } from '../../record/cluster-view.ts'
@@ -301,12 +301,12 @@ const NO_SNIPPETS: string[] = []
  * Returns a snippet of each worker's texts, by rank. The shards follow from the settings, so every
  * page can fetch them.
  */
-function useSnippets(config: PlannedPartition | null): string[] {
+function useSnippets(config: PlannedPartitionSettings | null): string[] {
   const [snippets, setSnippets] = useState(NO_SNIPPETS)
   // The partition is serialized so that the effect compares it by value.
   const partitionJson = JSON.stringify(config)
   useEffect(() => {
-    const partition: PlannedPartition | null = JSON.parse(partitionJson)
+    const partition: PlannedPartitionSettings | null = JSON.parse(partitionJson)
     if (!partition) return setSnippets(NO_SNIPPETS)
     let isCurrent = true
     const show = (newSnippets: string[]) => isCurrent && setSnippets(newSnippets)

@@ -11,7 +11,7 @@ import { getShownControls } from '../../lab/lessons/visit.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import {
-  type PlannedPartition,
+  type PlannedPartitionSettings,
   pickPartitionSettings,
   usePlannedPartition,
   usePlannedShards,
@@ -24,7 +24,7 @@ export interface ShardView {
   /** null for the next run */
   run: ShownRun | null
   /** null while the form is invalid */
-  config: PlannedPartition | null
+  config: PlannedPartitionSettings | null
   /**
    * `shards[rank][class]` is a number of images, with a row for each client if there are any; null
    * while it is unknown
@@ -93,6 +93,6 @@ export function useShardView(): ShardView {
   }
 }
 
-const usesPartition = (run: ShownRun | null, plannedPartition: PlannedPartition) =>
+const usesPartition = (run: ShownRun | null, plannedPartition: PlannedPartitionSettings) =>
   run !== null &&
   JSON.stringify(pickPartitionSettings(run.config)) === JSON.stringify(plannedPartition)

@@ -324,7 +324,7 @@ function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
   const helpByPath = new Map(flattenVariantFields(runFields).map(({ path, help }) => [path, help]))
   const { compressor, topology } = config
   const isCrossDevice = usesClientSampling(config)
-  const compressorCount = config.compressUpdates ? 1 : (definition?.compressors ?? 0)
+  const compressorCount = config.compressUpdates ? 1 : (definition?.compressorCount ?? 0)
   const compressorSymbols = [
     { letter: 'C(v)', choice: compressor },
     { letter: "C'(v)", choice: resolveResetCompressor(config) },

@@ -115,5 +115,7 @@ export function toRuleText(algorithm: AlgorithmConfig, gossipMomentumShare: numb
   const text = formatPseudocodeAsRule(definition, hyperparameters, gossipMomentumShare)
   // A lazily mixing algorithm uses the matrix (I + W) / 2, so each `mix(v)` becomes `(v + mix(v)) /
   // 2`.
-  return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text
+  return definition.usesLazyMixingMatrix
+    ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2')
+    : text
 }

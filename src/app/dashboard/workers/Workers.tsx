@@ -126,7 +126,7 @@ function Invariants() {
   // With quick evaluations, the tracker error is measured only at the end of the run.
   const isTrackerErrorPending =
     run?.config.quickEvaluations &&
-    findAlgorithm(run.config.algorithm)?.tracksSums &&
+    findAlgorithm(run.config.algorithm)?.reliesOnConservedSum &&
     lastEvaluation?.step !== run.config.steps
   return (
     <Card

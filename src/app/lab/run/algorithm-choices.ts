@@ -17,12 +17,12 @@ type GroupName = keyof typeof runTexts.algorithms.groups
 const findGroup = ({
   id,
   partners,
-  compressors,
-}: Pick<AlgorithmDefinition, 'id' | 'partners' | 'compressors'>): GroupName => {
+  compressorCount,
+}: Pick<AlgorithmDefinition, 'id' | 'partners' | 'compressorCount'>): GroupName => {
   if (['d-sum', 'gt-dsum', 'pr-sgd-m', 'gmc', 'gmc-plus'].includes(id)) return 'papers'
   if (['gt-muon', 'qg-gutm', 'd-muon', 'fedavg'].includes(id)) return 'recommended'
   if (partners === 'nobody') return 'nobody'
-  return compressors > 0 ? `${partners}Compressed` : partners
+  return compressorCount > 0 ? `${partners}Compressed` : partners
 }
 
 const groupNames = Object.keys(runTexts.algorithms.groups) as GroupName[]

@@ -7,10 +7,10 @@ import { proxy } from 'comlink'
 import { listOpfsDatasets, type OpfsProgress } from '../../../cluster/index.ts'
 import {
   backbone,
-  datasetFormats,
   getErrorMessage,
   isPublishedDatasetName,
   listMissingIdxFiles,
+  publishedDatasets,
   recognizeIdxFile,
   selectCifarFiles,
   toOfficialIdxName,
@@ -34,7 +34,7 @@ export function watchDatasets(baseUrl: URL): () => void {
   listOpfsDatasets().then((datasetNames) => {
     for (const name of datasetNames)
       setLocalStatus(name, {
-        title: isPublishedDatasetName(name) ? datasetFormats[name].title : name,
+        title: isPublishedDatasetName(name) ? publishedDatasets[name].title : name,
         state: 'ready',
         fraction: 1,
         message: 'prepared in this browser',

@@ -43,13 +43,15 @@ const partitionFields = [
   'shift',
   'seed',
 ] as const
-export type PlannedPartition = Pick<RunConfig, (typeof partitionFields)[number]>
+export type PlannedPartitionSettings = Pick<RunConfig, (typeof partitionFields)[number]>
 
-export const pickPartitionSettings = (config: RunConfig): PlannedPartition =>
-  Object.fromEntries(partitionFields.map((name) => [name, config[name]])) as PlannedPartition
+export const pickPartitionSettings = (config: RunConfig): PlannedPartitionSettings =>
+  Object.fromEntries(
+    partitionFields.map((name) => [name, config[name]]),
+  ) as PlannedPartitionSettings
 
 /** The partition that the form describes for the next run; null while the form is invalid. */
-export function usePlannedPartition(): PlannedPartition | null {
+export function usePlannedPartition(): PlannedPartitionSettings | null {
   const draft = useLab((state) => state.draft)
   const workers = useLab(countTabWorkers)
   return useMemo(() => {
@@ -71,13 +73,13 @@ interface PlannedShards {
 
 const UNKNOWN_SHARDS: PlannedShards = { shards: null, problem: null }
 
-export function usePlannedShards(settings: PlannedPartition | null): PlannedShards {
+export function usePlannedShards(settings: PlannedPartitionSettings | null): PlannedShards {
   const [plannedShards, setPlannedShards] = useState(UNKNOWN_SHARDS)
   const datasetState = useLab(({ datasets }) => settings && datasets[settings.dataset]?.state)
   // The state of the data set is part of the key, so that shards appear as soon as it is prepared.
   const key = JSON.stringify({ partition: settings, isReady: datasetState === 'ready' })
   useEffect(() => {
-    const partition: PlannedPartition | null = JSON.parse(key).partition
+    const partition: PlannedPartitionSettings | null = JSON.parse(key).partition
     let isCurrent = true
     const setIfCurrent = (shards: PlannedShards) => isCurrent && setPlannedShards(shards)
     // With user data, each worker keeps its own examples, so there is no partition.
@@ -96,7 +98,7 @@ let latestPlan: { key: string; getPartition(): ReturnType<typeof getRunPartition
  * Computes the partition, which can take half a second. The latest one is cached, because several
  * views show it.
  */
-function planPartition(dataset: Dataset, settings: PlannedPartition) {
+function planPartition(dataset: Dataset, settings: PlannedPartitionSettings) {
   const key = JSON.stringify(settings)
   if (latestPlan?.key !== key)
     latestPlan = {
@@ -106,7 +108,7 @@ function planPartition(dataset: Dataset, settings: PlannedPartition) {
   return latestPlan.getPartition()
 }
 
-async function planShards(settings: PlannedPartition): Promise<PlannedShards> {
+async function planShards(settings: PlannedPartitionSettings): Promise<PlannedShards> {
   try {
     const { counts } = await planPartition(await openDataset(settings.dataset), settings)
     return { shards: counts, problem: null }
@@ -142,7 +144,7 @@ export function apportionSamples(counts: readonly number[], imagesPerWorker: num
  * @param imagesPerWorker without it, each class in the worker's shard gets a few images
  */
 export async function sampleShards(
-  settings: PlannedPartition,
+  settings: PlannedPartitionSettings,
   imagesPerWorker?: number,
 ): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(settings.dataset)
@@ -168,7 +170,7 @@ export async function sampleShards(
  * Loads a passage for each worker, from the middle of the text of the author who contributes most
  * to its shard. The beginning would not do, because all speeches begin with the same salutation.
  */
-export async function sampleTexts(settings: PlannedPartition): Promise<string[]> {
+export async function sampleTexts(settings: PlannedPartitionSettings): Promise<string[]> {
   const dataset = await openDataset(settings.dataset)
   const partition = await planPartition(dataset, settings)
   // A *piece* is a range of one author's passages. Each shard is cut down to the middle passage of

@@ -138,7 +138,7 @@ function createCopiesGossip(
     },
     async restart(context) {
       const commonStart = start ? scratch.set(start) : scratch.zero()
-      if (start) await context.makeCommon({ residual: commonStart })
+      if (start) await context.makeEqualOnAllWorkers({ residual: commonStart })
       copies.restart(commonStart)
     },
   }

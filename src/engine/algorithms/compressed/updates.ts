@@ -21,10 +21,12 @@ export interface Compression extends GossipSettings {
 export const canCompressDownlink = ({
   id,
   partners,
-  compressors,
+  compressorCount,
   compressible,
 }: AlgorithmDefinition): boolean =>
-  partners === 'everybody' && id !== 'own-rule' && (compressors === 1 || compressible !== undefined)
+  partners === 'everybody' &&
+  id !== 'own-rule' &&
+  (compressorCount === 1 || compressible !== undefined)
 
 /** Returns an algorithm with the compression that a run asks for. */
 export function withCompression(
@@ -96,7 +98,7 @@ function withCompressedAverages(
       if (hasAveraged) commonModel.set(algorithm.model)
     },
     async onRosterChange(context) {
-      await context.makeCommon({ model: algorithm.model })
+      await context.makeEqualOnAllWorkers({ model: algorithm.model })
       await algorithm.onRosterChange(context)
       commonModel.set(algorithm.model)
     },

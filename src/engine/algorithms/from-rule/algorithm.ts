@@ -135,7 +135,7 @@ export function createRuleAlgorithm(
     // A rule's vectors may have to sum to zero over the workers, or to be the same on all of them.
     // Resetting them to zero satisfies both.
     async onRosterChange(context: RosterChangeContext) {
-      if (needsCommonModel(program)) await context.makeCommon({ model })
+      if (needsCommonModel(program)) await context.makeEqualOnAllWorkers({ model })
       slots.forEach((slot, index) => {
         if (slot === MODEL_SLOT) return
         if (beginsAsModel(slot)) vectors[index].set(model)

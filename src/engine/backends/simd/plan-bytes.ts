@@ -3,7 +3,7 @@ import { compilePlan } from '../../plan/compile.ts'
 import { EVALUATION_PART_SIZE, splitForGradient } from '../parts.ts'
 
 /** Largest memory that WebAssembly can have. Each thread has one of its own. */
-export const MAX_KERNEL_BYTES = 2 ** 32
+export const MAX_WASM_MEMORY_BYTES = 2 ** 32
 
 /**
  * Returns the bytes that a thread needs to compute gradients and evaluations of a model, for any

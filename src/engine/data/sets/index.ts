@@ -13,11 +13,11 @@ import { findOfficialIdxName, type IdxFormat, idxFileFormat, mnistFormats } from
  * All data sets that are prepared from official files. The settings form, flags, links, sweeps and
  * `lab datasets` take their lists from here.
  */
-export const datasetFormats = { ...cifarFormats, ...mnistFormats, ...emnistFormats }
-export type PublishedDatasetName = keyof typeof datasetFormats
-export const publishedDatasetNames = Object.keys(datasetFormats) as PublishedDatasetName[]
+export const publishedDatasets = { ...cifarFormats, ...mnistFormats, ...emnistFormats }
+export type PublishedDatasetName = keyof typeof publishedDatasets
+export const publishedDatasetNames = Object.keys(publishedDatasets) as PublishedDatasetName[]
 export const isPublishedDatasetName = (name: string): name is PublishedDatasetName =>
-  Object.hasOwn(datasetFormats, name)
+  Object.hasOwn(publishedDatasets, name)
 
 const fileFormats: FileFormat[] = [cifarFileFormat, idxFileFormat, emnistFileFormat]
 

@@ -63,7 +63,7 @@ export const communicationConstraints: Constraint[] = [
   ),
   dropIf(
     'resetCompressor',
-    algorithmLacks(({ compressors }) => compressors > 1, 'has no error reset'),
+    algorithmLacks(({ compressorCount }) => compressorCount > 1, 'has no error reset'),
   ),
   dropStrictlyIf(
     'compressDownlink',
@@ -151,7 +151,7 @@ export const communicationConstraints: Constraint[] = [
     'graph',
     (run) =>
       findOwnGraph(run)?.eigenvalueFloor === -1 &&
-      !run.algorithmDefinition.mixesLazily &&
+      !run.algorithmDefinition.usesLazyMixingMatrix &&
       'its mixing matrix can have eigenvalues below -0.7, on which momentum and gradient tracking may diverge. (I + W) / 2 has none',
   ),
   dropStrictlyIf(
@@ -172,7 +172,7 @@ export const communicationConstraints: Constraint[] = [
   dropStrictlyIf(
     'dropRate',
     algorithmLacks(
-      ({ compressors }) => compressors === 0,
+      ({ compressorCount }) => compressorCount === 0,
       'keeps copies of its neighbors, which would be wrong after a loss',
     ),
   ),

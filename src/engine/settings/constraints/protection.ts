@@ -255,7 +255,8 @@ export const protectionConstraints: Constraint[] = [
   refuseWithSecureAggregation(
     'compressor',
     (run) =>
-      run.algorithmDefinition.compressors > 0 && !['block', 'identity'].includes(run.compressor.id),
+      run.algorithmDefinition.compressorCount > 0 &&
+      !['block', 'identity'].includes(run.compressor.id),
     'block, identity. With the others each worker sends other positions, which also tell something',
   ),
 ]

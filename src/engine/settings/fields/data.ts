@@ -18,7 +18,7 @@ import {
   MIN_ALPHA,
   partitionNames,
 } from '../../data/partition.ts'
-import { datasetFormats, publishedDatasetNames } from '../../data/sets/index.ts'
+import { publishedDatasetNames, publishedDatasets } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
 import { findCanaryProblem } from '../../protection/canary.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../../text/class-names.ts'
@@ -39,7 +39,7 @@ const MAX_TEST_IMAGES = 116_323
 /** The data sets that know the owner of each example, such as its writer or speaker. */
 export const datasetsWithOwners: readonly string[] = [
   'shapes10',
-  ...publishedDatasetNames.filter((name) => datasetFormats[name].ownersFile),
+  ...publishedDatasetNames.filter((name) => publishedDatasets[name].ownersFile),
   'speeches',
   ...ownDatasets,
 ]

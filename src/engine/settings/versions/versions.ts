@@ -94,11 +94,11 @@ export function findFrozenMode(run: RunConfig): FrozenMode | undefined {
 
 /** Whether `trainerVersion` 6 and 7 give different results for this run. */
 export function differsFromTrainerVersion6(run: RunConfig): boolean {
-  const { partners, tracksSums, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
+  const { partners, reliesOnConservedSum, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
   return (
     ['adamw', 'muon', 'muon-sgd'].includes(getEffectiveOptimizer(run).id) ||
     (run.compressUpdates && partners === 'neighbors') ||
-    (run.dropRate > 0 && Boolean(tracksSums)) ||
+    (run.dropRate > 0 && Boolean(reliesOnConservedSum)) ||
     (run.freezeBatchNorm > 0 && Boolean(commonModel)) ||
     (run.calibrationImages > 0 && partners === 'nobody') ||
     run.personal !== 'none' ||

@@ -2,11 +2,11 @@ import type { Evaluation } from '../../../cluster/index.ts'
 import {
   computeMean,
   countEvaluations,
-  datasetFormats,
   findAlgorithm,
   findUserData,
   getDataNouns,
   getTask,
+  publishedDatasets,
   type RunConfig,
   readPastConfig,
   type StepOrRound,
@@ -260,7 +260,7 @@ function getDatasetTitle(dataset: string): string {
   const builtInTitles = { shapes10: 'Shapes-10', speeches: speeches.title }
   return (
     builtInTitles[dataset as keyof typeof builtInTitles] ??
-    Object.values(datasetFormats).find(({ name }) => name === dataset)?.title ??
+    Object.values(publishedDatasets).find(({ name }) => name === dataset)?.title ??
     dataset
   )
 }

@@ -296,7 +296,7 @@ class Planner {
  */
 function keepBaselinesDense(entries: readonly SweepEntry[]): Draft {
   const hasCompressingAlgorithm = entries.some(
-    ({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressors,
+    ({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressorCount,
   )
   const namedSettings = Object.keys(mergeDrafts(entries)).map((path) => path.split('.')[0])
   return hasCompressingAlgorithm &&
