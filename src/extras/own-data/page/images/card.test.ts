@@ -29,9 +29,9 @@ const sentence = (state: Parameters<typeof buildCardContent>[0]) => {
 it('the result card has the prediction, this tab’s classes and the number of other workers', () => {
   const run = createShownRun(['a', 'b', 'c'], 'finished')
   expect(buildCardContent({ room, run }, model, shown)).toMatchObject({
-    answer: 'House',
-    taught: ['Fish'],
-    others: 2,
+    predictedClass: 'House',
+    taughtClassNames: ['Fish'],
+    otherWorkerCount: 2,
     picture: shown.picture,
   })
   expect(sentence({ room, run })).toBe('Mia taught Fish to 2 others.')
