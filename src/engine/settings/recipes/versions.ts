@@ -38,7 +38,8 @@ export function selectNewestBehavior({ versionRules, run, choices }: StageInput)
   const evaluatesCheaply = versionRules.evaluatesCheaply && hasQuickEvaluations(run)
   return [
     foldsBatchNorm && { origin: 'model', values: { trainerVersion: 8 } },
-    evaluatesCheaply && { origin: 'recipe', values: { trainerVersion: 9 } },
+    // This ranks below a configuration file, so that a stored run keeps its trainer.
+    evaluatesCheaply && { origin: 'recipe', above: 'algorithm', values: { trainerVersion: 9 } },
     balancesGroups && { origin: 'dataset', values: { drawVersion: 6 } },
   ]
 }

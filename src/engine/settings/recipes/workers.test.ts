@@ -169,3 +169,10 @@ it('version 8 resolves to the same runs as before', () => {
   })
   expect(inVersion8({ recipe: 'cifar10-lora' }).testImages).toBe(10_000)
 })
+
+it('a stored configuration with quick evaluations keeps its trainer when flags repeat it', () => {
+  const { config } = resolveConfig(main, { version: 9 })
+  expect(config).toMatchObject({ quickEvaluations: true, trainerVersion: 8 })
+  const file = resolveStored(toStoredConfig(config), { frontEnd: 'file' })
+  expect(resolveConfig({}, { file, frontEnd: 'flags' }).config).toEqual(config)
+})
