@@ -126,7 +126,7 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   await second.keyboard.press('Escape')
   await second.getByRole('button', { name: 'Lab', exact: true }).click()
   await expect(second.getByRole('group', { name: /^Test accuracy/ })).toBeVisible()
-  await second.getByRole('button', { name: 'Start page' }).click()
+  await second.getByRole('button', { name: 'First screen' }).click()
   const { run } = await tab.state()
   // The page is gone before the run can be stored.
   await second.getByRole('button', { name: 'Stop' }).evaluate((button: HTMLElement) => {

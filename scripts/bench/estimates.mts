@@ -49,7 +49,7 @@ for (const length of short ? ['Short'] : ['Short', 'Full']) {
   const estimate = new RegExp(`^${length}: `)
   await page.getByText(estimate).click()
   await measure(`main job, ${length.toLowerCase()}`, estimate, /^Train/, 'Finished')
-  await page.getByRole('button', { name: 'Start page' }).click()
+  await page.getByRole('button', { name: 'First screen' }).click()
 }
 if (short)
   printRow('main job, full', String(await page.getByText(/^Full: /).textContent()), 'not run')

@@ -10,7 +10,7 @@ export const headerTexts = {
   toDashboard: 'Dashboard',
   papers: 'Papers',
   brand: 'Tabswarm',
-  home: 'Start page',
+  home: 'First screen',
   tabCount: (count: number) => `${count} ${count === 1 ? 'tab' : 'tabs'}`,
   inRoom: (name: string) => `room ${name}`,
   /** in a browser that cannot connect tabs */
