@@ -185,6 +185,6 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
   const { config, parametersSha256 } = JSON.parse(
     (await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output,
   )
-  expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 8 })
+  expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 9 })
   expect(await first.summary()).toMatchObject({ config, parametersSha256 })
 })
