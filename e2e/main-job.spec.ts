@@ -179,12 +179,12 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await first.waitForPhase('finished')
 
-  const flags = Object.entries({ ...chosen, workers: 5 }).map(
+  const flags = Object.entries({ ...chosen, workers: 5, defaults: 9 }).map(
     ([name, value]) => `${toFlag(name)}=${value}`,
   )
   const { config, parametersSha256 } = JSON.parse(
     (await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output,
   )
-  expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 9 })
+  expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 8 })
   expect(await first.summary()).toMatchObject({ config, parametersSha256 })
 })
