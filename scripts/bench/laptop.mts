@@ -1,17 +1,7 @@
-// Trains the main job in an ordinary, visible Chromium, without the flags by which tests and
-// scripts keep hidden tabs fast. It needs a display (on a server, `xvfb-run`), and CIFAR-10.
-//   npx tsx scripts/bench/laptop.mts hidden [--turns 2] [--steps 60]   hidden tabs against windows
-//   npx tsx scripts/bench/laptop.mts killed [--epochs 0.7]             kills the browser twice
-//   npx tsx scripts/bench/laptop.mts checkpoints                       what a checkpoint costs
-
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { chromium, type Page } from 'playwright'
-import { findChromium } from '../../setup/chromium.mjs'
-import { waitForLinks } from '../../src/cli/tabs/pages.ts'
+import type { Page } from 'playwright'
 import {
   beginTable,
   browserSeconds,
@@ -20,14 +10,15 @@ import {
   serveLab,
   until,
 } from '../support/harness.mts'
+import { openUserBrowser } from './support/user-browser.mts'
 
 const TABS = 4
 const CHECKPOINT_INTERVAL_SECONDS = 30
 const STORED_CHECKPOINTS = 20
 const recipe = 'cifar10-resnet20'
 
-const [{ turns, steps, epochs }, [name]] = readFlags({ turns: 2, steps: 60, epochs: 0.7 })
-const measurements = { hidden: compareLayouts, killed: killTwice, checkpoints: timeCheckpoints }
+const [{ epochs }, [name]] = readFlags({ epochs: 0.7 })
+const measurements = { killed: killTwice, checkpoints: timeCheckpoints }
 if (!(name in measurements))
   throw new Error(`got ${name}; allowed: ${Object.keys(measurements).join(', ')}`)
 
@@ -43,56 +34,8 @@ try {
 process.exit()
 
 /** Starts Chromium with the same profile each time, and waits until its tabs are linked. */
-async function openBrowser(layout: 'tabs' | 'windows') {
-  const address = `${server.url}?simulated=false`
-  const portFile = path.join(profile, 'DevToolsActivePort')
-  rmSync(portFile, { force: true })
-  const flags = [
-    `--user-data-dir=${profile}`,
-    '--remote-debugging-port=0',
-    '--no-first-run',
-    '--hide-crash-restore-bubble',
-    '--disable-background-networking',
-    '--disable-component-update',
-    '--disable-sync',
-    '--disable-quic',
-    '--disable-features=WebRtcHideLocalIpsWithMdns',
-    ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
-  ]
-  const addresses = new Array<string>(layout === 'tabs' ? TABS : 1).fill(address)
-  const child = spawn(String(findChromium()), [...flags, ...addresses], {
-    stdio: 'ignore',
-    detached: true,
-  })
-  const readPort = () => existsSync(portFile) && readFileSync(portFile, 'utf8').split('\n')[0]
-  await until(() => Boolean(readPort()))
-  // By default, Playwright makes every page count as visible.
-  const browser = await chromium.connectOverCDP(`http://127.0.0.1:${readPort()}`, {
-    noDefaults: true,
-  })
-  const [context] = browser.contexts()
-  await until(() => context.pages().length === addresses.length)
-  while (context.pages().length < TABS) {
-    const [first] = context.pages()
-    await waitForLinks(context.pages(), context.pages().length)
-    const opened = context.waitForEvent('page')
-    await first.getByRole('button', { name: 'Small window' }).click()
-    await opened
-  }
-  const pages = context.pages()
-  await waitForLinks(pages, TABS)
-  const areHidden = await Promise.all(pages.map((page) => page.evaluate(() => document.hidden)))
-  return {
-    browser,
-    page: pages[areHidden.indexOf(false)],
-    hiddenCount: areHidden.filter(Boolean).length,
-    /** Ends all of the browser's processes at once, as a power cut would. */
-    async kill() {
-      const exited = once(child, 'exit')
-      process.kill(-Number(child.pid), 'SIGKILL')
-      await exited
-    },
-  }
+function openBrowser() {
+  return openUserBrowser(`${server.url}?simulated=false`, TABS, profile)
 }
 
 function start(page: Page, settings: object) {
@@ -109,21 +52,10 @@ async function waitForSummary(page: Page) {
   return page.evaluate(() => window.lab.summary())
 }
 
-async function compareLayouts(): Promise<void> {
-  const printRow = beginTable('turn', 'layout', 'hidden', 'images/s')
-  for (let turn = 1; turn <= turns; turn++)
-    for (const layout of ['tabs', 'windows'] as const) {
-      const { page, hiddenCount, kill } = await openBrowser(layout)
-      await start(page, { steps, testImages: 100, evaluateEvery: 0 })
-      const summary = await waitForSummary(page).finally(kill)
-      printRow(turn, layout, hiddenCount, Number(summary?.imagesPerSecond).toFixed(0))
-    }
-}
-
 async function killTwice(): Promise<void> {
   const printRow = beginTable('run', 'seconds', 'accuracy', 'hash')
   for (const killedShares of [[], [0.35, 0.7]]) {
-    let opened = await openBrowser('tabs')
+    let opened = await openBrowser()
     await start(opened.page, { epochs })
     const startedMs = performance.now()
     const killedSteps: number[] = []
@@ -134,7 +66,7 @@ async function killTwice(): Promise<void> {
       }, 1_000)
       killedSteps.push(Number((await readRun(opened.page))?.step))
       await opened.kill()
-      opened = await openBrowser('tabs')
+      opened = await openBrowser()
       await opened.page.getByRole('button', { name: 'Continue', exact: true }).click()
     }
     const summary = await waitForSummary(opened.page).finally(opened.kill)
@@ -152,7 +84,7 @@ async function killTwice(): Promise<void> {
  * again in a stopped browser, and counts the CPU time of all its processes.
  */
 async function timeCheckpoints(): Promise<void> {
-  const { browser, page, kill } = await openBrowser('tabs')
+  const { browser, page, kill } = await openBrowser()
   await start(page, {})
   const storage = await page.evaluateHandle(() => ({
     states: [] as { algorithm: { vectors: Record<string, Float32Array> } }[],

@@ -6,7 +6,7 @@ import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import type { Browser, Page } from 'playwright'
 import { setUp } from '../../setup/index.mjs'
-import { startServer } from '../../src/cli/server/server.ts'
+import { type ServerOptions, startServer } from '../../src/cli/server/server.ts'
 import { launchChromium } from '../../src/cli/system/chromium.ts'
 import { readInvitation } from '../../src/cli/worker/invitation.ts'
 import { sleep, sum } from '../../src/engine/index.ts'
@@ -54,9 +54,9 @@ export function readFlags<Defaults extends Record<string, Flag>>(
 }
 
 /** Builds and serves the lab, and makes sure that there is a Chromium. */
-export async function serveLab() {
+export async function serveLab(options?: ServerOptions) {
   await setUp({ chromium: true, build: true, stream: process.stderr })
-  return startServer()
+  return startServer(options)
 }
 
 /**

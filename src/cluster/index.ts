@@ -66,16 +66,19 @@ export { createBrowserDatasetOpener } from './datasets/fetch-dataset.ts'
 export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
 export { describeBottleneck, findBottleneck, type RunPace } from './limits/bottleneck.ts'
 export {
-  countTrainedExamples,
+  type DevicePace,
   describeTrafficCost,
   estimateComputeSeconds,
-  estimateLastEvaluation,
-  estimateSecondsLeft,
+  estimateStartUpSeconds,
+  estimateTrainingSeconds,
   estimateWebRtcSecondsPerStep,
+  isPacedByWebRtc,
   wouldBenefitFromCompression,
 } from './limits/duration.ts'
 export { type MachineMemory, NotEnoughMemoryError } from './limits/memory.ts'
 export { PaceMeter } from './limits/pace-meter.ts'
+export { countTrainedExamples } from './limits/run-work.ts'
+export { estimateLastEvaluation, estimateSecondsLeft } from './limits/time-left.ts'
 export {
   buildImportedModel,
   countImportedWeights,

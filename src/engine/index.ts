@@ -333,7 +333,7 @@ export {
   timeLoops,
 } from './selection/training-loop.ts'
 export { TUNING_LOCK_TIMEOUT_MS, type TuningStore } from './selection/tuning-store.ts'
-export { getWorkload, measureSustainedStepMs } from './selection/workload.ts'
+export { getWorkload, measureCpuStepMs, measureSustainedStepMs } from './selection/workload.ts'
 
 // A run's settings: their schema, recipes, validation and stored versions.
 

@@ -11,6 +11,7 @@ import { RecordingButton } from '../dashboard/pull/RecordingButton.tsx'
 import { isRaceConfig } from '../lab/run/race.ts'
 import { formatRoughDuration, runTexts } from '../lab/run/texts.ts'
 import { type DurationEstimate, useDurationEstimate } from '../lab/run/use-estimate.ts'
+import { useWarmUp } from '../lab/run/warm-up.ts'
 import { useLab } from '../lab/store.ts'
 import { Algorithms } from './Algorithms.tsx'
 import { DataNotes } from './DataNotes.tsx'
@@ -27,6 +28,7 @@ export function MainJob() {
   const { choice, choose } = job
   const isTraining = useLab(({ run }) => isActive(run) && !isRaceConfig(run.config))
   const estimate = useDurationEstimate(job.getConfig('full'), job.isAlone)
+  useWarmUp(job.getConfig(choice.length), job.isAlone, typeof estimate.pace === 'object')
   const title = texts.title(texts.models[choice.recipe], choice.dataset === 'cifar10')
   return (
     <section className="main-job" aria-label={title}>

@@ -36,7 +36,12 @@ export function createActions(
    * Starts a run. Every start goes through here, except that of a simulation that resumes from the
    * browser's storage.
    */
-  async function launch(request: LaunchRequest): Promise<void> {
+  function launch(request: LaunchRequest): Promise<void> {
+    useLab.setState({ isLaunching: true })
+    return requestRun(request).finally(() => useLab.setState({ isLaunching: false }))
+  }
+
+  async function requestRun(request: LaunchRequest): Promise<void> {
     const { config, simulated, savedWorkers, userExamples, startInRoom } =
       await applyExtras(request)
     // The pretrained backbone may still be downloading.

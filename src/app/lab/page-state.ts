@@ -105,6 +105,8 @@ export interface PageState {
   search: string | null
   /** the training thread has a run that the dashboard does not show */
   hasBackgroundRun: boolean
+  /** this tab has asked for a run, which has neither begun nor been refused yet */
+  isLaunching: boolean
   xAxis: XAxis
   /** how much the noisy lines in the charts are smoothed */
   smoothing: Smoothing

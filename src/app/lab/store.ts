@@ -109,6 +109,7 @@ const createInitialState = (): LabState => ({
   isQueueRunning: false,
   search: null,
   hasBackgroundRun: false,
+  isLaunching: false,
   xAxis: 'steps',
   smoothing: 'off',
   metrics: new MetricsStore(),
@@ -120,17 +121,22 @@ const createInitialState = (): LabState => ({
 const store = createStore<LabState>()(isolateListeners(createInitialState))
 
 /**
- * The store as components see it. A hidden page is not rendered for each step of a run, because
- * that would take the CPU from training. It catches up when it becomes visible, or when the run's
- * phase changes.
+ * The store as components see it. A hidden page is not rendered while a run is prepared or trains,
+ * because that would take the CPU from the workers. It catches up when it becomes visible, or when
+ * the run pauses or ends.
  */
 const storeForRendering = {
   ...store,
   subscribe(render: (state: LabState, previousState: LabState) => void) {
     const renderNow = () => render(store.getState(), store.getState())
+    const renderUnlessWorking = () => {
+      const phase = store.getState().run?.phase
+      if (phase !== 'preparing' && phase !== 'running') renderNow()
+    }
     const unsubscribe = store.subscribe((state, previousState) => {
-      const isTraining = state.run?.phase === 'running' && previousState.run?.phase === 'running'
-      if (!isTraining || !document.hidden) render(state, previousState)
+      // A run begins with several changes in a row, so a hidden page decides after the last one.
+      if (document.hidden) queueMicrotask(renderUnlessWorking)
+      else render(state, previousState)
     })
     document.addEventListener('visibilitychange', renderNow)
     return () => {

@@ -44,6 +44,7 @@ import { watchDatasets } from '../lab/run/data-sets.ts'
 import { syncRunToStore } from '../lab/run/run-on-screen.ts'
 import { yieldToSiblingTabs } from '../lab/run/sibling-tabs.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
+import { warmUpOnRequest } from '../lab/run/warm-up.ts'
 import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
@@ -99,6 +100,7 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   })
   publishActivity(tab)
   yieldToSiblingTabs(simulation)
+  warmUpOnRequest(trainingThread)
   if (maySuggestRoom) announcePresence(address, tab)
   syncRoomToStore(tab, roomIdentity)
   syncRunToStore(coordinator, simulation, () => syncLinksToStore(tab))

@@ -23,7 +23,13 @@ export async function watchDriver(
   faults: Faults = {},
   registerCleanup: (cleanUp: () => void) => void = onTestFinished,
 ) {
-  const observations = { devices: [] as GPUDevice[], readBacks: 0, readBytes: 0, hangs: false }
+  const observations = {
+    devices: [] as GPUDevice[],
+    shaders: 0,
+    readBacks: 0,
+    readBytes: 0,
+    hangs: false,
+  }
   const gpu = (await findGpu()) as GPU
   const { requestAdapter } = gpu
   registerCleanup(() => {
@@ -49,6 +55,7 @@ export async function watchDriver(
     device.createShaderModule = ({ code, label = '' }) =>
       createShaderModule.call(device, { label, code: faults.miscompile?.(code, label) ?? code })
     device.createComputePipelineAsync = (descriptor) => {
+      observations.shaders++
       if (descriptor.label !== faults.hangs)
         return createComputePipelineAsync.call(device, descriptor)
       observations.hangs = true

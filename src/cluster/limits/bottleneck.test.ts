@@ -18,12 +18,9 @@ import {
   type WorkerPace,
 } from './bottleneck.ts'
 import { predictStepSeconds } from './dry-run.ts'
-import {
-  describeTrafficCost,
-  estimateLastEvaluation,
-  estimateWebRtcSecondsPerStep,
-} from './duration.ts'
+import { describeTrafficCost, estimateWebRtcSecondsPerStep } from './duration.ts'
 import { PaceMeter } from './pace-meter.ts'
+import { estimateLastEvaluation } from './time-left.ts'
 
 const nameOf = (rank: number) => ['Ada', 'Bo', 'Cleo', 'Dan'][rank]
 const pace = (

@@ -4,33 +4,21 @@
  */
 
 import {
-  countActiveWorkers,
-  countAssignedExamples,
-  countEvaluations,
-  countRoundsPerEpoch,
-  findPartnerKind,
-  getMaxSplitExamples,
-  getQuickEvaluationSizes,
   parseChoices,
-  parseTableLayout,
   type RunConfig,
   type RunSpeed,
   stepsPerRound,
   tryResolveConfig,
-  usesClientSampling,
 } from '../../engine/index.ts'
 import { countSharedParameters, predictStepSeconds } from './dry-run.ts'
+import {
+  countCalibratedExamples,
+  countEvaluatedExamples,
+  countEvaluationBytes,
+  countTrainedExamples,
+  EVALUATION_COST_RATIO,
+} from './run-work.ts'
 
-/** Evaluating an example takes about a third of the time of training on it. */
-const EVALUATION_COST_RATIO = 1 / 3
-/** The evaluation at this fraction of a run stands for all quick evaluations. */
-const TYPICAL_EVALUATION_FRACTION = 1 / 4
-/** With a table, a worker sets one in this many of its rows aside for testing. */
-const ROWS_PER_TEST_ROW = 5
-/** The share of the training traffic that evaluations may send in gossip. */
-const EVALUATION_TRAFFIC_SHARE = 0.1
-/** An estimate never shows an unfinished evaluation as complete. */
-const MAX_ESTIMATED_FRACTION = 0.99
 /**
  * What all tabs of one Chromium together send over WebRTC in a second while they train
  * (docs/benchmarks.md).
@@ -43,121 +31,56 @@ const BROWSER_BITS_PER_SECOND = 8 * 14e6
 const DRY_RUN_LIMITS = { stepsPerRound: 200, workers: 32 }
 
 /**
- * Returns the number of examples that all workers together train on. For the same model, a run's
- * cost is proportional to it.
+ * The CPU time of a worker's step beside gradient and optimizer, for each shared parameter: codec,
+ * checksums, vector algebra, sketches and checkpoints. Like the next constant, it was measured on
+ * the CPU that has a `cpuSlowdown` of 1 (scripts/bench/durations.mts).
  */
-export function countTrainedExamples(config: RunConfig): number {
-  const { steps, fineTuneSteps, workers, batchSize } = config
-  if (usesClientSampling(config))
-    return (steps / countRoundsPerEpoch(config)) * countAssignedExamples(config)
-  const batchCount = steps * countActiveWorkers(config, workers) + fineTuneSteps * workers
-  return batchCount * batchSize
+const VECTOR_SECONDS_PER_PARAMETER = 45e-9
+/** The CPU time in which a worker loads its data, builds its model and whitens its images. */
+const START_UP_SECONDS_PER_WORKER = 2
+/** Real tabs take this many times as long, because they draw their pages and wait for each other. */
+const TAB_OVERHEAD = 1.12
+
+/** How fast this device carries out a run. */
+export interface DevicePace {
+  speed: RunSpeed
+  /** The number of threads on which its workers do the CPU's work. */
+  threads: number
+  /** The result of `estimateWebRtcSecondsPerStep`; 0 in a simulation. */
+  exchangeSecondsPerStep: number
+  isSimulated: boolean
 }
 
-/**
- * Returns the number of forward passes in all evaluations of a run. Every worker tests its local
- * model, and all workers together test the averaged model. With *quick evaluations*, all but the
- * last evaluation use only a sample of the test set. A setting that is 0 means no limit.
- */
-function countEvaluatedExamples(config: RunConfig): number {
-  const { workers, heldOutImages, ownModelTests: maxLocalTests, testViews } = config
-  const tableLayout = parseTableLayout(config.table)
-  const testSetSize =
-    heldOutImages ||
-    (tableLayout ? tableLayout.rows / ROWS_PER_TEST_ROW / workers : config.testImages)
-  const partOfTestSet = config.splitLocalTests
-    ? Math.min(testSetSize, getMaxSplitExamples(config)) / workers
-    : 0
-  const localTestSize = Math.min(testSetSize, Math.max(partOfTestSet, maxLocalTests || testSetSize))
-  const typicalStep = TYPICAL_EVALUATION_FRACTION * config.steps
-  const quickSizes = getQuickEvaluationSizes(config, typicalStep)
-  const examplesPerQuickEvaluation =
-    quickSizes &&
-    Math.min(testSetSize, quickSizes.averagedModelTests) +
-      workers * Math.min(localTestSize, quickSizes.localModelTests)
-  const evaluationCount = countEvaluations(config)
-  if (examplesPerQuickEvaluation)
-    return (
-      testViews *
-      ((evaluationCount - 1) * examplesPerQuickEvaluation + testSetSize + workers * localTestSize)
-    )
-  return (
-    testViews *
-    (countAveragedEvaluations(config) * testSetSize + evaluationCount * workers * localTestSize)
-  )
+/** Estimates the seconds from the first step to the result, if all workers are on this device. */
+export function estimateTrainingSeconds(config: RunConfig, pace: DevicePace): number {
+  const seconds = estimateDeviceSeconds(config, pace) + estimateWebRtcSeconds(config, pace)
+  return pace.isSimulated ? seconds : TAB_OVERHEAD * seconds
 }
 
-/**
- * Returns how many evaluations test the averaged model. In gossip, that is limited to a share of
- * the training traffic. For one evaluation, a worker sends a model to every other worker. For a
- * round of training it sends about two models, or less with compression.
- */
-function countAveragedEvaluations(config: RunConfig): number {
-  if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors')
-    return countEvaluations(config)
-  const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
-  return Math.min(
-    countEvaluations(config),
-    1 + Math.floor((EVALUATION_TRAFFIC_SHARE * modelsSent) / config.workers),
-  )
+/** Estimates the seconds from the click to the first step. */
+export function estimateStartUpSeconds(workerCount: number, pace: DevicePace): number {
+  // The simulated workers of a thread share their model and their test images.
+  const turns = pace.isSimulated ? 1 : Math.max(1, workerCount / pace.threads)
+  return turns * START_UP_SECONDS_PER_WORKER * pace.speed.cpuSlowdown
 }
 
-/** The first steps include compilation, so they do not show the pace. */
-const WARM_UP_STEPS = 5
-/**
- * A quick evaluation takes about as long as this many steps. They must be counted, because half of
- * a run's quick evaluations come at its very beginning, and would distort the pace.
- */
-const STEPS_PER_QUICK_EVALUATION = 3
+/** Whether tabs of one browser would exchange for longer than they compute. */
+export const isPacedByWebRtc = (config: RunConfig, pace: DevicePace): boolean =>
+  estimateWebRtcSeconds(config, pace) > estimateDeviceSeconds(config, pace)
 
-/**
- * Estimates how long a run will still take at its pace so far, including the last evaluation.
- * Returns null at its very beginning.
- */
-export function estimateSecondsLeft(
-  config: RunConfig,
-  step: number,
-  elapsedSeconds: number,
-): number | null {
-  if (step < WARM_UP_STEPS) return null
-  // The time of the last evaluation, in steps. With `evaluateEvery: 0`, it is the only one.
-  const lastEvaluationSteps =
-    (config.steps *
-      EVALUATION_COST_RATIO *
-      countEvaluatedExamples({ ...config, evaluateEvery: 0 })) /
-    countTrainedExamples(config)
-  const countStepsWithEvaluations = (steps: number) =>
-    steps +
-    (config.quickEvaluations
-      ? STEPS_PER_QUICK_EVALUATION * countEvaluations({ ...config, steps })
-      : 0)
-  const doneSteps = countStepsWithEvaluations(step)
-  const remainingSteps = countStepsWithEvaluations(config.steps) - doneSteps + lastEvaluationSteps
-  return (elapsedSeconds / doneSteps) * remainingSteps
+function estimateDeviceSeconds(config: RunConfig, { speed, threads }: DevicePace): number {
+  const computeSeconds = estimateComputeSeconds(config, speed)
+  const workerSteps = countTrainedExamples(config) / config.batchSize
+  const vectorSeconds =
+    workerSteps * countSharedParameters(config) * VECTOR_SECONDS_PER_PARAMETER * speed.cpuSlowdown
+  // All threads share one GPU.
+  return computeSeconds / (speed.isOnGpu ? 1 : threads) + vectorSeconds / threads
 }
 
-export interface EvaluationProgress {
-  fraction: number
-  /** Null once the evaluation has taken longer than expected. */
-  secondsLeft: number | null
-}
-
-/**
- * Estimates the progress of the evaluation after the last step. That evaluation reports nothing
- * until it ends, so the estimate follows from the pace of training.
- */
-export function estimateLastEvaluation(
-  config: RunConfig,
-  trainedSeconds: number,
-  waitedSeconds: number,
-): EvaluationProgress {
-  const expectedSeconds = estimateSecondsLeft(config, config.steps, trainedSeconds) ?? 0
-  if (waitedSeconds >= expectedSeconds)
-    return { fraction: MAX_ESTIMATED_FRACTION, secondsLeft: null }
-  return {
-    fraction: Math.min(MAX_ESTIMATED_FRACTION, waitedSeconds / expectedSeconds),
-    secondsLeft: expectedSeconds - waitedSeconds,
-  }
+function estimateWebRtcSeconds(config: RunConfig, { exchangeSecondsPerStep }: DevicePace): number {
+  if (exchangeSecondsPerStep === 0) return 0
+  const evaluationSeconds = (8 * countEvaluationBytes(config)) / BROWSER_BITS_PER_SECOND
+  return config.steps * exchangeSecondsPerStep + evaluationSeconds
 }
 
 /** Estimates the seconds that all workers together compute, on one core or on the GPU. */
@@ -166,8 +89,9 @@ export function estimateComputeSeconds(
   { secondsPerImage, secondsPerUpdate }: RunSpeed,
 ): number {
   const trainedExamples = countTrainedExamples(config)
+  const forwardPasses = countEvaluatedExamples(config) + countCalibratedExamples(config)
   return (
-    (trainedExamples + EVALUATION_COST_RATIO * countEvaluatedExamples(config)) * secondsPerImage +
+    (trainedExamples + EVALUATION_COST_RATIO * forwardPasses) * secondsPerImage +
     (trainedExamples / config.batchSize) * secondsPerUpdate
   )
 }

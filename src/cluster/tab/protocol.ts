@@ -16,6 +16,7 @@ import type {
 } from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
+import type { LocalWorkers } from '../threads/open-backend.ts'
 import type { TrainingFacts } from '../worker/types.ts'
 import type { Faults } from './fault-injection.ts'
 
@@ -75,6 +76,11 @@ export type WorkerCommand =
       storing?: boolean
       evaluatesAtStart?: boolean
     }
+  /**
+   * The user may soon start this run, so choose its backend and compile for it now. There is no
+   * answer, and a thread whose backend is in use ignores this.
+   */
+  | { type: 'warmUp'; config: RunConfig; workers: LocalWorkers }
   /** Train: all workers are ready. */
   | { type: 'go' }
   | { type: 'frame'; from: PeerId; message: ArrayBuffer }

@@ -16,7 +16,6 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
-import { openBackendFor } from '../threads/open-backend.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from '../worker/types.ts'
 import { withData } from '../worker/with-data.ts'
@@ -80,17 +79,12 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   protected async selectBackend(forcedBackend?: Backend): Promise<SelectedBackend> {
-    const { config, localTabs, datasetsUrl } = this.command
+    const { config, localTabs } = this.command
     // `localTabs` is the number of the run's tabs on this computer, which share its cores.
-    const { platform, maxThreads, backends } = this.resources
-    const computer = {
-      backends,
-      cores: Math.min(platform.cores, maxThreads * localTabs),
-      startThread: platform.createThreadStarter(datasetsUrl),
-    }
     const workers = { kind: 'tabs', count: localTabs } as const
     const backend =
-      forcedBackend ?? (await openBackendFor(config, workers, computer, this.createCommonOptions()))
+      forcedBackend ??
+      (await this.resources.openBackend(config, workers, this.createCommonOptions()))
     return { choice: backend.choice, prepareTraining: () => this.prepareTraining(backend) }
   }
 

@@ -2,9 +2,17 @@
  * What the training thread keeps from one run to the next: backends, storage and the use of cores.
  */
 
-import { type Backend, BackendSelector } from '../../engine/index.ts'
+import {
+  type Backend,
+  BackendSelector,
+  getWorkload,
+  isOnGpu,
+  measureCpuStepMs,
+  type RunConfig,
+} from '../../engine/index.ts'
 import { Ledger, type PeerId } from '../../p2p/index.ts'
 import { createServerDataAccess } from '../datasets/fetch-backbone.ts'
+import { type LocalWorkers, openBackendFor } from '../threads/open-backend.ts'
 import { startBatchHelpers } from '../threads/thread-link.ts'
 import type { DataAccess } from '../worker/data-loader.ts'
 import { noFaults } from './fault-injection.ts'
@@ -36,6 +44,35 @@ export class ThreadResources {
 
   get maxThreads(): number {
     return this.platform.hasThreads ? this.maxCores : 1
+  }
+
+  /** Opens the backend on which these workers of this computer would train. */
+  openBackend(
+    config: RunConfig,
+    workers: LocalWorkers,
+    options: Parameters<typeof openBackendFor>[3],
+  ): Promise<Backend> {
+    const { platform, backends } = this
+    const tabCount = workers.kind === 'tabs' ? workers.count : 1
+    const computer = {
+      backends,
+      cores: Math.min(platform.cores, this.maxThreads * tabCount),
+      // The threads only measure the CPU, and load no data set.
+      startThread: platform.createThreadStarter(''),
+    }
+    return openBackendFor(config, workers, computer, options)
+  }
+
+  /**
+   * Does ahead of a run what needs no data. On a GPU, that is compiling, autotuning and the
+   * self-test, whose results `backends` keeps. On a CPU, a few steps make the browser optimize the
+   * kernels.
+   */
+  async warmUp(config: RunConfig, workers: LocalWorkers, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return
+    const backend = await this.openBackend(config, workers, { signal })
+    if (signal.aborted || isOnGpu(backend.choice.name)) return
+    await measureCpuStepMs(backend, getWorkload(config))
   }
 
   /**

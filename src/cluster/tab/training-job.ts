@@ -9,6 +9,7 @@ import {
   type BackendChoice,
   getErrorMessage,
   type Insight,
+  isOnGpu,
   LabError,
   logIgnored,
   type MetricEvent,
@@ -46,6 +47,8 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
   private training: JobTraining | null = null
   private trainingEnd: Promise<void> = Promise.resolve()
   private isAbandoned = false
+  private isTrainingOver = false
+  private isOnGpu = false
 
   constructor(
     protected readonly command: Command,
@@ -56,6 +59,11 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
   /** @param forcedBackend the backend to use instead of the one that the settings choose */
   protected abstract selectBackend(forcedBackend?: Backend): Promise<SelectedBackend>
 
+  /** A job on a GPU needs it even after training, because its workers can still be saved. */
+  get needsBackend(): boolean {
+    return !this.isTrainingOver || this.isOnGpu
+  }
+
   /** Prepares the workers, and then sends the page the event `ready` or `failed`. */
   async prepare(): Promise<void> {
     if (this.isAbandoned) return
@@ -63,6 +71,7 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       const { choice, training } = await this.prepareOnBestBackend()
       if (this.isAbandoned) return training.dispose()
       this.training = training
+      this.isOnGpu = isOnGpu(choice.name)
       const { selfTest, ...facts } = training.facts
       const browser = this.resources.platform.name
       this.page.post({
@@ -98,10 +107,15 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
 
   start(): void {
     if (!this.training) return
-    this.trainingEnd = this.training.run().then(
-      () => this.page.flushMetrics(),
-      (error) => this.reportFailure(error),
-    )
+    this.trainingEnd = this.training
+      .run()
+      .then(
+        () => this.page.flushMetrics(),
+        (error) => this.reportFailure(error),
+      )
+      .finally(() => {
+        this.isTrainingOver = true
+      })
   }
 
   runUntil(step: number | null): void {

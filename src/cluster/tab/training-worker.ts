@@ -6,6 +6,7 @@
  * all workers of a simulation. The thread answers `ready`, and trains when it gets `go`.
  */
 
+import { logIgnored } from '../../engine/index.ts'
 import { PagePort, type PostToPage } from './page-port.ts'
 import type { Platform } from './platform.ts'
 import type { WorkerCommand } from './protocol.ts'
@@ -26,6 +27,7 @@ export class TrainingWorker {
   /** The thread works on one run at a time. A finished one stays here, so that it can be saved. */
   private activeJob: TrainingJob | null = null
   private lastPreparation: Promise<void> = Promise.resolve()
+  private warmUpController = new AbortController()
 
   constructor(postToPage: PostToPage, platform: Platform) {
     this.page = new PagePort(postToPage)
@@ -43,6 +45,9 @@ export class TrainingWorker {
         break
       case 'simulate':
         this.replaceJob(new SimulationJob(command, this.page, this.resources))
+        break
+      case 'warmUp':
+        this.warmUp(command)
         break
       case 'go':
         this.activeJob?.start()
@@ -88,10 +93,22 @@ export class TrainingWorker {
     const previousJob = this.activeJob
     this.activeJob = job
     previousJob?.abandon()
+    this.warmUpController.abort()
     this.lastPreparation = this.lastPreparation.then(async () => {
       await previousJob?.dispose()
       await job.prepare()
     })
+  }
+
+  private warmUp({ config, workers }: Extract<WorkerCommand, { type: 'warmUp' }>): void {
+    if (this.activeJob?.needsBackend) return
+    this.warmUpController.abort()
+    this.warmUpController = new AbortController()
+    const { signal } = this.warmUpController
+    // A failure is not reported, because the run itself will explain it.
+    this.lastPreparation = this.lastPreparation
+      .then(() => this.resources.warmUp(config, workers, signal))
+      .catch(logIgnored('backend', 'warming up'))
   }
 
   private tick(): void {

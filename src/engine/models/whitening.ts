@@ -10,6 +10,11 @@ import { WHITENING_SIDE } from './types.ts'
 
 /** Added to each variance, so that components without any are not blown up. */
 const VARIANCE_EPSILON = 5e-4
+/**
+ * A CPU adds to several independent sums faster than to one. A patch has 2 x 2 pixels, so its number
+ * of values is a multiple of this.
+ */
+const PRODUCTS_AT_ONCE = 4
 
 /**
  * Returns the second moments [values, values] of the square patches of these images: the mean
@@ -33,18 +38,16 @@ export function computePatchMoments(
   const offsetsInPatch = listOffsets(WHITENING_SIDE, rowLength, WHITENING_SIDE * channels, 1)
   let patchCount = 0
   for (let imageOffset = 0; imageOffset < pixels.length; imageOffset += height * rowLength) {
+    const image = pixels.subarray(imageOffset, imageOffset + height * rowLength)
     for (let i = 0; i < patchSize; i++)
-      for (let j = 0; j <= i; j++) {
-        const firstOffset = imageOffset + offsetsInPatch[i]
-        const secondOffset = imageOffset + offsetsInPatch[j]
-        sums[i * patchSize + j] = addProducts(
-          sums[i * patchSize + j],
-          pixels,
+      for (let j = 0; j <= i; j += PRODUCTS_AT_ONCE)
+        addProducts(
+          sums.subarray(i * patchSize + j),
+          image,
           patchCorners,
-          firstOffset,
-          secondOffset,
+          offsetsInPatch[i],
+          offsetsInPatch.subarray(j),
         )
-      }
     patchCount += patchCorners.length
   }
   return Float32Array.from(sums, (_, k) => {
@@ -67,20 +70,26 @@ function listOffsets(
 }
 
 /**
- * Adds the product of two values of each patch. The order of the additions decides the last bits,
- * and so the hash of a run.
+ * Multiplies one value of each patch by four others, and adds the products to the first four sums.
+ * Each sum keeps the order of the patches, which decides its last bits, and so the hash of a run.
  */
 function addProducts(
-  initialSum: number,
-  pixels: Float32Array,
+  sums: Float64Array,
+  image: Float32Array,
   patchCorners: Int32Array,
-  firstOffset: number,
-  secondOffset: number,
-): number {
-  let sum = initialSum
-  for (let patch = 0; patch < patchCorners.length; patch++)
-    sum += pixels[patchCorners[patch] + firstOffset] * pixels[patchCorners[patch] + secondOffset]
-  return sum
+  offset: number,
+  [offset0, offset1, offset2, offset3]: Int32Array,
+): void {
+  let [sum0, sum1, sum2, sum3] = sums
+  for (let patch = 0; patch < patchCorners.length; patch++) {
+    const corner = patchCorners[patch]
+    const value = image[corner + offset]
+    sum0 += value * image[corner + offset0]
+    sum1 += value * image[corner + offset1]
+    sum2 += value * image[corner + offset2]
+    sum3 += value * image[corner + offset3]
+  }
+  sums.set([sum0, sum1, sum2, sum3])
 }
 
 /**

@@ -7,6 +7,7 @@ import { getEffectiveOptimizer } from '../algorithms/index.ts'
 import { isOnGpu } from '../backends/choose.ts'
 import type { Backend } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
+import { squaredNorm } from '../base/sums.ts'
 import { resolveInputFormat } from '../data/input-format.ts'
 import { pickLoraSettings } from '../models/dinov2.ts'
 import { listInnerMatrices } from '../models/index.ts'
@@ -25,9 +26,13 @@ export interface RunSpeed {
   /** what the optimizer adds to each step of a worker */
   secondsPerUpdate: number
   isOnGpu: boolean
+  /** how many times as long plain JavaScript takes here as on the reference CPU, an AMD EPYC */
+  cpuSlowdown: number
 }
 
 const MIN_MEASUREMENT_MS = 200
+/** The reference CPU sums the squares of this many values in this time. */
+const REFERENCE_SUM = { values: 2 ** 22, seconds: 0.005 }
 
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
 export function getSpeedKey(config: RunConfig): string {
@@ -71,7 +76,13 @@ export async function measureSpeedOn(backend: Backend, config: RunConfig): Promi
     secondsPerImage: stepMs / 1_000 / workload.batch,
     secondsPerUpdate: await measureUpdateSeconds(config, backend, workload.model),
     isOnGpu: usesGpu,
+    cpuSlowdown: await measureCpuSlowdown(),
   }
+}
+
+async function measureCpuSlowdown(): Promise<number> {
+  const values = new Float32Array(REFERENCE_SUM.values).fill(1)
+  return (await measureFastestSeconds(async () => squaredNorm(values))) / REFERENCE_SUM.seconds
 }
 
 /**

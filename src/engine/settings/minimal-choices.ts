@@ -28,11 +28,14 @@ export const isSameConfig = (a: RunConfig, b: RunConfig): boolean =>
  * Returns choices that resolve to the target values, such that none of them can be left out. A
  * value that the run does not use needs no choice.
  * @param fixedChoices choices that stay in any case, such as a recipe
+ * @param maxCount if more choices than this are needed, the search ends early, and its result is
+ * not minimal
  */
 export function findMinimalChoices(
   targetValues: SettingValues,
   options: ResolveOptions = {},
   fixedChoices: SettingValues = {},
+  maxCount = Number.POSITIVE_INFINITY,
 ): SettingValues {
   const resolvedTarget = tryResolveConfig(targetValues, options)
   // `steps` needs no choice either if it follows from `epochs`.
@@ -59,12 +62,15 @@ export function findMinimalChoices(
   }
   // Remove each choice whose removal causes no new mismatch.
   const removablePaths = Object.keys(choices).filter((path) => !(path in fixedChoices))
+  let neededCount = Object.keys(fixedChoices).length
   for (const path of removablePaths.reverse()) {
+    if (neededCount > maxCount) break
     const fewerChoices = filterValues(choices, (otherPath) => otherPath !== path)
     const isNeeded = findMismatches(fewerChoices).some(
       (otherPath) => otherPath === path || !mismatches.includes(otherPath),
     )
-    if (!isNeeded) choices = fewerChoices
+    if (isNeeded) neededCount++
+    else choices = fewerChoices
   }
   return choices
 }

@@ -93,15 +93,22 @@ export function findMinimalDraft(
   const recipesWithModel = candidateRecipes.filter(
     (name) => (namedRecipes[name].choices as SettingValues).model === targetValues.model,
   )
-  const candidateChoices = [
+  const startingPoints = [
     fixedChoices,
     ...recipesWithModel.map((recipe) => ({ recipe, ...fixedChoices })),
-  ].map((startChoices) => findMinimalChoices(targetValues, options, startChoices))
-  return toDraft(
-    candidateChoices.reduce((smallest, choices) =>
-      Object.keys(choices).length < Object.keys(smallest).length ? choices : smallest,
-    ),
-  )
+  ]
+  let smallest: SettingValues = {}
+  let smallestCount = Number.POSITIVE_INFINITY
+  // The recipes are tried first, because a small result lets the other searches end early. Of
+  // equally small results, the one without a recipe wins.
+  for (const startChoices of startingPoints.toReversed()) {
+    const choices = findMinimalChoices(targetValues, options, startChoices, smallestCount)
+    const count = Object.keys(choices).length
+    if (count > smallestCount) continue
+    smallest = choices
+    smallestCount = count
+  }
+  return toDraft(smallest)
 }
 
 const resolvedByDraft = new WeakMap<Draft, ResolvedSettings>()

@@ -4,7 +4,7 @@
  */
 
 import { useRef } from 'react'
-import { describeTrafficCost } from '../../../cluster/index.ts'
+import { describeTrafficCost, isPacedByWebRtc } from '../../../cluster/index.ts'
 import {
   getDataTraits,
   getModality,
@@ -68,7 +68,7 @@ function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated:
 function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
   // For the default model, the benchmark's code is not downloaded until the user interacts.
   const waitsForInteraction = config.model === 'cnn-tiny'
-  const { pace, estimateSeconds, isPacedByWebRtc, hasOtherDevices } = useDurationEstimate(
+  const { pace, estimateSeconds, hasOtherDevices } = useDurationEstimate(
     config,
     isSimulated,
     waitsForInteraction,
@@ -85,7 +85,8 @@ function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimula
   const trafficWarning =
     measuredPace && describeTrafficCost(config, measuredPace.exchangeSecondsPerStep)
   // If WebRTC limits the speed, the form suggests setting `links` to `direct`.
-  const offersDirectLinks = measuredPace && !trafficWarning && isPacedByWebRtc(measuredPace)
+  const offersDirectLinks =
+    measuredPace && !trafficWarning && !hasOtherDevices && isPacedByWebRtc(config, measuredPace)
   const containerRef = useRef<HTMLDivElement>(null)
   const applySuggestion = (field: string, value: string) => {
     // The pressed button is about to disappear, so move the focus to the container.

@@ -104,9 +104,9 @@ function joinWithAnd(names: string[]): string {
 /** Formats a duration with no more precision than an estimate has. */
 export function formatRoughDuration(seconds: number): string {
   if (seconds < 8) return 'a few seconds'
-  if (seconds < 85) return `about ${10 * Math.round(seconds / 10)} seconds`
+  if (seconds < 105) return `about ${10 * Math.round(seconds / 10)} seconds`
   const minutes = seconds / 60
-  if (minutes < 20) return `about ${Math.max(2, Math.round(minutes))} minutes`
+  if (minutes < 20) return `about ${Math.round(minutes)} minutes`
   if (minutes < 92) return `about ${5 * Math.round(minutes / 5)} minutes`
   return `about ${formatCount(minutes / 60)} hours`
 }

@@ -5,7 +5,12 @@
 
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
-import { estimateComputeSeconds, type LocalWorkers } from '../../../cluster/index.ts'
+import {
+  type DevicePace,
+  estimateStartUpSeconds,
+  estimateTrainingSeconds,
+  type LocalWorkers,
+} from '../../../cluster/index.ts'
 import { getSpeedKey, LARGE_MODEL_SIZE, type RunConfig } from '../../../engine/index.ts'
 import { getLockManager } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
@@ -13,7 +18,6 @@ import { listFreeTabs } from '../../record/cluster-view.ts'
 import { useStoredRuns } from '../past-runs/stored-runs.ts'
 import { useLab } from '../store.ts'
 import { runInThread } from '../threads/job-thread.ts'
-import type { DevicePace } from '../threads/jobs.ts'
 
 const MEASURE_DEBOUNCE_MS = 600
 /** At most this many of the latest runs with the same model correct an estimate. */
@@ -41,12 +45,8 @@ export function useDurationEstimate(
     ? { kind: 'simulated' }
     : { kind: 'tabs', count: localWorkerCount }
   const storedRuns = useStoredRuns(({ runs }) => runs)
-  const predictSeconds = (
-    runConfig: RunConfig,
-    { speed, threads, exchangeSecondsPerStep }: DevicePace,
-  ) =>
-    (localWorkerCount / config.workers) *
-    (estimateComputeSeconds(runConfig, speed) / threads + runConfig.steps * exchangeSecondsPerStep)
+  const predictSeconds = (runConfig: RunConfig, pace: DevicePace) =>
+    (localWorkerCount / config.workers) * estimateTrainingSeconds(runConfig, pace)
   // Runs without a recorded backend are left out: they were imported, and may come from any device.
   const similarRuns = (storedRuns ?? [])
     .filter(
@@ -61,24 +61,20 @@ export function useDurationEstimate(
   return {
     pace: usePace(config, localWorkers, cores, { waitsForInteraction }),
     hasOtherDevices: localWorkerCount < config.workers,
-    /** Whether all tabs are in this browser, and would exchange for longer than they compute. */
-    isPacedByWebRtc: ({ speed, threads, exchangeSecondsPerStep }: DevicePace): boolean =>
-      localWorkerCount === config.workers &&
-      config.steps * exchangeSecondsPerStep > estimateComputeSeconds(config, speed) / threads,
     /** @param runConfig the hook's configuration, possibly with another number of steps */
     estimateSeconds(runConfig: RunConfig, pace: DevicePace): number {
       const seconds = predictSeconds(runConfig, pace)
       const correctionFactors = similarRuns.map((pastRun) => {
         const predictedSeconds = predictSeconds(pastRun.config, pace)
-        // The error of a short past run comes mostly from its startup time, so it counts less for a
-        // longer run.
+        // The first steps of a run are slow, so a short past run counts less for a longer run.
         const weight = Math.sqrt(Math.min(1, predictedSeconds / seconds))
         return (pastRun.figures.seconds / predictedSeconds) ** weight
       })
       // The median factor is used, because a past run may have been paused.
       correctionFactors.sort((a, b) => a - b)
       const medianIndex = Math.floor((correctionFactors.length - 1) / 2)
-      return seconds * (correctionFactors[medianIndex] ?? 1)
+      const trainingSeconds = seconds * (correctionFactors[medianIndex] ?? 1)
+      return estimateStartUpSeconds(localWorkerCount, pace) + trainingSeconds
     },
   }
 }
@@ -122,7 +118,8 @@ function usePace(
     localWorkers.kind === 'tabs' && exchangeSettings,
   ])
   const isBusy = useLab(
-    ({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden),
+    ({ run, room, isLaunching }) =>
+      isLaunching || isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden),
   )
   const hasInteracted = useHasInteracted()
   // The worker of the last run keeps its memory, and a measurement would need as much again.

@@ -2,6 +2,7 @@
 
 import {
   countCpuThreads,
+  type DevicePace,
   estimateWebRtcSecondsPerStep,
   findBottleneck,
   type LocalWorkers,
@@ -15,19 +16,10 @@ import {
   getWorkload,
   measureSpeedOn,
   type RunConfig,
-  type RunSpeed,
 } from '../../../engine/index.ts'
 import { describeBrowser } from './browser-name.ts'
 import { createThreadStarter } from './cores.ts'
 import { browserTunings } from './tuning-store.ts'
-
-/** How fast this device carries out a run. */
-export interface DevicePace {
-  speed: RunSpeed
-  /** how many threads compute at that speed; 1 on a GPU */
-  threads: number
-  exchangeSecondsPerStep: number
-}
 
 /**
  * A model that takes less time per image is measured only once, because its runs are too short to
@@ -75,7 +67,7 @@ export const jobs = {
     try {
       const backend = await openBackendFor(config, workers, { backends, cores, startThread })
       const speed = await measureSpeedOn(backend, config)
-      const threads = speed.isOnGpu ? 1 : countCpuThreads(config, workers, cores)
+      const threads = countCpuThreads(config, workers, cores)
       // The first measurement is the best case of a single core. A run keeps several threads busy,
       // which may share cores as hyper-threads, so it is measured again under that load.
       if (!speed.isOnGpu && speed.secondsPerImage >= MIN_SECONDS_PER_IMAGE_TO_REMEASURE) {
@@ -91,6 +83,7 @@ export const jobs = {
       return {
         speed,
         threads,
+        isSimulated,
         exchangeSecondsPerStep: isSimulated ? 0 : await estimateWebRtcSecondsPerStep(config),
       }
     } finally {
