@@ -51,7 +51,9 @@ process.exit()
 async function measureRun(name: RunName): Promise<void> {
   const { model, length, hasCifar } = RUNS[name]
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-durations-'))
-  const server = await serveLab(hasCifar ? {} : { datasets: path.join(folder, 'datasets') })
+  const server = await serveLab(
+    hasCifar ? { offersBackbone: true } : { datasets: path.join(folder, 'datasets') },
+  )
   const { browser, page, kill } = await openUserBrowser(
     server.url,
     tabs,
@@ -107,8 +109,9 @@ async function chooseLength(page: Page, length: string): Promise<number> {
 function trainAndWatch(page: Page) {
   return page
     .getByRole('button', { name: /^Train/ })
-    .evaluate(async (button: HTMLElement, pollMs) => {
+    .evaluate(async (button: HTMLButtonElement, pollMs) => {
       const moments = { firstStep: 0, lastStep: 0, accuracy: 0, end: 0 }
+      if (button.disabled) throw new Error('the start page refuses this run')
       const clickedAtMs = performance.now()
       button.click()
       let totalSteps: number | undefined

@@ -13,6 +13,9 @@ import { until } from '../../support/harness.mts'
 /** Matches the flags by which tests and scripts keep hidden tabs fast. */
 const THROTTLING_FLAG = /background-timer|backgrounding/
 
+// The browser has a process group of its own, so a signal reaches it only through `exit`.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
+
 export interface UserBrowser {
   browser: Browser
   /** The tab in front. */
