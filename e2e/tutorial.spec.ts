@@ -29,21 +29,18 @@ test('the tutorial’s command runs as it is printed, QG-GUTm beats it, and the 
   const rival = await startLab(rivalCommand.split(' '), undefined, cwd).ended
   expect(readAccuracy(rival.output)).toBeGreaterThan(readAccuracy(output) + 5)
 
-  const [tab] = await openTabs(4, isWhole ? '' : '?steps=4&trainImages=400&testImages=20&v=8', 1)
-  const { page } = tab
-  await page.getByRole('combobox', { name: 'Data set' }).click()
-  await page.getByRole('option', { name: 'CIFAR-10', exact: true }).click()
-  await page.getByRole('textbox', { name: 'Dirichlet α' }).fill('0.1')
-  await page.getByRole('button', { name: 'Start', exact: true }).click()
-  await tab.waitForPhase('finished')
-  await page.getByRole('tab', { name: 'Compare' }).click()
+  const [, query] = /5173\/(\?[^`]+)`/.exec(text) ?? []
+  const shorterRuns = isWhole ? '' : '&steps=4&trainImages=400&testImages=20'
+  const [{ page }] = await openTabs(4, query + shorterRuns, 1)
   await page.getByText('Simulated here').click()
+  await page.getByRole('tab', { name: 'Compare' }).click()
   const form = page.getByRole('region', { name: 'New comparison' })
   for (const label of ['QG-GUTm', '5', 'Start 10 runs'])
     await form.getByText(label, { exact: true }).click()
   await expect(page.getByText('10 of 10 runs done')).toBeVisible({ timeout: 10 * 60_000 })
   const verdict = page.getByText(/5 paired seeds/)
-  await expect(verdict).toContainText(isWhole ? '“QG-GUTm” is ahead of “D-SUM”' : '“QG-GUTm”')
+  const [, quotedVerdict] = /^> (.*)$/m.exec(text) ?? []
+  await expect(verdict).toContainText(isWhole ? quotedVerdict : '“QG-GUTm”')
   // The tutorial's figure.
   await page.screenshot({ path: path.join(cwd, 'compare.png') })
 })
