@@ -66,6 +66,12 @@ export const recordedRuns = {
     takeaway:
       'It sends as little as GMC, but takes each gradient at a point that includes some of what is still unsent.',
   },
+  dgc: {
+    name: 'DGC',
+    flags: '--algorithm dgc --masking false --learning-rate 0.16',
+    takeaway:
+      'It sends as little as GMC, but each worker’s momentum is local: it sums only that worker’s gradients.',
+  },
 }
 
 export type RecordedRunId = keyof typeof recordedRuns
@@ -77,7 +83,7 @@ export const recordedPairs = {
   'd-sum': ['gt-dsum', 'd-sum'],
   'gt-dsum': ['d-sum', 'gt-dsum'],
   'pr-sgd-m': ['d-sum', 'pr-sgd-m'],
-  gmc: ['gmc-plus', 'gmc'],
+  gmc: ['dgc', 'gmc'],
   'gmc-plus': ['gmc', 'gmc-plus'],
 } as const satisfies Record<string, [comparison: RecordedRunId, own: RecordedRunId]>
 
