@@ -1,12 +1,6 @@
-/*
- * The experiments behind the verdicts on the three papers, evaluated from their raw data. An
- * experiment counts only as far as it has run: a comparison without runs is left out.
- */
+/* The experiments behind the verdicts on the three papers, evaluated from their raw data. */
 
-import { existsSync } from 'node:fs'
-import path from 'node:path'
 import type { Difference, Experiment, SpeedupSeries } from '../../../src/app/papers/findings.ts'
-import { projectFolder } from '../../../src/cli/system/paths.ts'
 import type { Claim, Scale } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import { gmcResnet20 } from '../../../src/extras/experiments/commands/paper/claims/gmc-resnet20.ts'
 import { gmcTables } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
@@ -22,11 +16,8 @@ import {
 import type { SweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
 import { storedSweep } from './main-models.mts'
 
-export function readResults(claim: Claim, scale: Scale): Pick<SweepSummary, 'table' | 'runs'> {
-  const name = `${claim.name}-${scale}`
-  const hasBegun = existsSync(path.join(projectFolder, `docs/results/${name}.json`))
-  return hasBegun ? storedSweep(name) : { table: [], runs: [] }
-}
+export const readResults = (claim: Claim, scale: Scale): Pick<SweepSummary, 'table' | 'runs'> =>
+  storedSweep(`${claim.name}-${scale}`)
 
 export interface EvaluatedExperiment {
   title: string
@@ -63,17 +54,15 @@ export const gmcExperiments = {
 }
 
 export function listExperiments(experiments: Record<string, EvaluatedExperiment>): Experiment[] {
-  return Object.values(experiments)
-    .filter(({ compared }) => compared.length > 0)
-    .map(({ title, compared }) => {
-      const counts = compared.map(({ seeds }) => seeds)
-      const [fewest, most] = [Math.min(...counts), Math.max(...counts)]
-      const seeds = fewest === most ? `${most}` : `${fewest} to ${most}`
-      return {
-        title: `${title}, ${seeds} ${most === 1 ? 'seed' : 'seeds'}`,
-        differences: compared.flatMap((one) => toDifference(one) ?? []),
-      }
-    })
+  return Object.values(experiments).map(({ title, compared }) => {
+    const counts = compared.map(({ seeds }) => seeds)
+    const [fewest, most] = [Math.min(...counts), Math.max(...counts)]
+    const seeds = fewest === most ? `${most}` : `${fewest} to ${most}`
+    return {
+      title: `${title}, ${seeds} ${most === 1 ? 'seed' : 'seeds'}`,
+      differences: compared.flatMap((one) => toDifference(one) ?? []),
+    }
+  })
 }
 
 function toDifference({ comparison, difference, seeds }: ComparisonResult): Difference | null {

@@ -132,7 +132,7 @@ export function drawExperiments(experiments: Record<string, EvaluatedExperiment>
   return renderSvg(drawDifferences(compared))
 }
 
-/** Tables 1, 2 and 4 of the GMC paper, as far as they have run. */
+/** Tables 1, 2 and 4 of the GMC paper. */
 export function tabulateGmcMethods(): string {
   const results = readResults(gmcTables, 'night')
   const rows = (['iid', 'dirichlet'] as const).flatMap((partition) =>

@@ -5,15 +5,9 @@
 
 import type { PaperId } from '../../../src/app/base/papers.ts'
 import { formatDifference } from '../../../src/app/papers/texts.ts'
-import { startPageSeeds } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import { formatSpeedup } from '../../../src/extras/experiments/commands/paper/text.ts'
 import type { ComparisonResult } from '../../../src/extras/experiments/commands/paper/verdict.ts'
-import {
-  type EvaluatedExperiment,
-  gmcExperiments,
-  speedups,
-  umpExperiments,
-} from './paper-experiments.mts'
+import { gmcExperiments, speedups, umpExperiments } from './paper-experiments.mts'
 
 const joinParts = (parts: string[]) => new Intl.ListFormat('en').format(parts)
 
@@ -46,31 +40,29 @@ function describeLead({ difference, verdict }: ComparisonResult, rival: string):
   return `${verdict === 'holds' ? 'beats' : 'loses to'} ${rival} ${figures}`
 }
 
-const isComplete = ({ compared }: EvaluatedExperiment, comparisons: number) =>
-  compared.filter(({ seeds }) => seeds >= startPageSeeds.length).length >= comparisons
-
 function describeTracking(): string {
-  const { fullRun, fourEpochs } = umpExperiments
-  const isFull = isComplete(fullRun, 4)
-  const { compared } = isFull ? fullRun : fourEpochs
-  const [overDSum, overControl] = compared.filter(({ comparison }) => !comparison.localModelsAt)
-  const leads = [
-    describeLead(overDSum, 'D-SUM'),
-    describeLead(overControl, 'a tuned control without tracking'),
-  ]
-  return `After ${isFull ? 'seven' : 'four'} epochs of ResNet20 on skewed shards, GT-DSUM ${leads.join(', and ')}.`
+  const { compared } = umpExperiments.fullRun
+  const describeLeads = ([overDSum, overControl]: ComparisonResult[], control: string) =>
+    `${describeLead(overDSum, 'D-SUM')} and ${describeLead(overControl, control)}`
+  const averaged = describeLeads(
+    compared.filter(({ comparison }) => !comparison.localModelsAt),
+    'a tuned control without tracking',
+  )
+  const local = describeLeads(
+    compared.filter(({ comparison }) => comparison.localModelsAt),
+    'that control',
+  )
+  return `With ResNet20 on skewed shards, judged by the averaged model, GT-DSUM ${averaged}; judged by the local models, it ${local}.`
 }
 
 function describeGlobalMomentum(): string {
   const { tables, fullRun, asPublished } = gmcExperiments
   const leads = [
     `${describeLead(tables.compared[0], 'a tuned DGC')} with a tiny CNN`,
-    ...(isComplete(fullRun, 1)
-      ? [`${describeLead(fullRun.compared[0], 'it')} after seven epochs of ResNet20`]
-      : []),
-    `${describeLead(asPublished.compared[0], 'it')} after the paper’s 200 epochs of ResNet20`,
+    `${describeLead(fullRun.compared[0], 'it')} after seven epochs of ResNet20`,
+    `${describeLead(asPublished.compared[0], 'it')} after the paper’s 200 epochs`,
   ]
-  return `On skewed shards, GMC ${leads.slice(0, -1).join(', ')}, and ${leads.at(-1)}.`
+  return `On skewed shards, GMC ${joinParts(leads)}.`
 }
 
 export const verdicts: Record<PaperId, string> = {
