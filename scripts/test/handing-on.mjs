@@ -94,6 +94,7 @@ async function tryPackage(tarball) {
     `${megabytes(statSync(tarball).size)} to hand on, ${sizeOf(lab)} installed\n`,
   )
   await tryCommands(lab)
+  tryDemo(lab)
   await tryLibrary(lab)
   tryPlaywright(lab)
   // The path must be relative, as users type it, because npx would execute an absolute one.
@@ -118,7 +119,13 @@ async function tryWithoutOptional(tarball) {
 async function tryGitAddress() {
   const lab = install('git', `git+${pathToFileURL(projectFolder)}`, '--allow-git=root')
   await tryCommands(lab)
+  tryDemo(lab)
   await tryLibrary(lab)
+}
+
+function tryDemo(lab) {
+  lab.finishes('run', '--recipe', 'demo')
+  process.stdout.write('  the demo works\n')
 }
 
 /**
