@@ -117,6 +117,8 @@ test('an article on another site shows three runs that wait for the reader, and 
     await page.setViewportSize({ width: 390, height: 800 })
     await fits(2)
 
+    // The frame takes its new height only when it comes into view, and its button moves meanwhile.
+    await fits(0)
     await race.getByRole('button', { name: /^Start/ }).click()
     await race.getByRole('button', { name: /^Stop/ }).click()
     await expect
