@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import type { Page } from '@playwright/test'
+import type { Locator, Page } from '@playwright/test'
 import type { EmbedMessage } from '../src/app/shell/embed/messages.ts'
 import { builtLabFolder } from '../src/cli/system/paths.ts'
 import { entriesIn, expect, test } from './lab-fixture.ts'
@@ -59,6 +59,21 @@ function blockStorageInFrames(): void {
     Object.defineProperty(window, name, { get })
 }
 
+/**
+ * Clicks a button in a frame of another site. For a moment after the outer page has scrolled,
+ * Chromium sends the mouse to that page instead of the frame, and Playwright does not notice. So the
+ * one click waits until the frame sees the mouse on the button.
+ */
+async function clickInFrame(button: Locator): Promise<void> {
+  await expect
+    .poll(async () => {
+      await button.hover()
+      return button.evaluate((element) => element.matches(':hover'))
+    })
+    .toBe(true)
+  await button.click()
+}
+
 test('an article on another site shows three runs that wait for the reader, and hears their heights and results @slow', async ({
   server,
   page,
@@ -98,7 +113,7 @@ test('an article on another site shows three runs that wait for the reader, and 
     }
 
     const outputs = page.locator('output')
-    await chart.getByRole('button', { name: 'Start' }).click()
+    await clickInFrame(chart.getByRole('button', { name: 'Start' }))
     await expect(outputs.nth(1)).toHaveText(/name \d+\.\d % correctly, and sent 1\.5 MB/)
     await expect(outputs.first()).toBeEmpty()
     const { parametersSha256 } =
@@ -108,19 +123,23 @@ test('an article on another site shows three runs that wait for the reader, and 
       { schema: 'tabswarm/embed/1', steps: 60, config: { workers: 4 }, parametersSha256 },
     ])
 
-    await lesson.getByRole('button', { name: 'Start this run' }).click()
+    const clickInLesson = async (name: string) => {
+      await fits(2)
+      await clickInFrame(lesson.getByRole('button', { name }))
+    }
+    await clickInLesson('Start this run')
     await expect(outputs.nth(2)).toHaveText(/sent 0\.0 MB/)
-    await lesson.getByRole('button', { name: 'Next' }).click()
-    await lesson.getByRole('button', { name: 'Start this run' }).click()
+    await clickInLesson('Next')
+    await expect(lesson.getByRole('navigation', { name: /^Step 2 / })).toBeVisible()
+    await clickInLesson('Start this run')
     await expect(outputs.nth(2)).toHaveText(/sent 22\.2 MB/)
     await expect(lesson.getByRole('region', { name: 'Earlier runs' })).toBeVisible()
     await page.setViewportSize({ width: 390, height: 800 })
     await fits(2)
 
-    // The frame takes its new height only when it comes into view, and its button moves meanwhile.
     await fits(0)
-    await race.getByRole('button', { name: /^Start/ }).click()
-    await race.getByRole('button', { name: /^Stop/ }).click()
+    await clickInFrame(race.getByRole('button', { name: /^Start/ }))
+    await clickInFrame(race.getByRole('button', { name: /^Stop/ }))
     await expect
       .poll(async () => (await resultsIn(page)).map(({ status }) => status))
       .toEqual(['finished', 'finished', 'finished', 'stopped'])
