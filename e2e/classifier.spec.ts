@@ -53,7 +53,7 @@ test('the page that people take along gives the answers of the lab, from a disk,
     const state = initialState(model).map((value, i) => value || Math.sin(i))
     const weights = Float32Array.from([...initialParameters(model, 1), ...state])
     const trained = toTrainedModel(
-      { dataset: 'own', model: 'fast-bn', whitening: true, classNames, pictureSize: 32 },
+      { dataset: 'own', model: 'fast-bn', whitening: true, classNames, imageSize: 32 },
       weights,
     )
     const file = info.outputPath(`${classNames.length}.html`)
@@ -105,7 +105,7 @@ test('the same page with a model of text writes what the lab would write, until 
   // The model has learned nothing, so it writes babble. That shows as well that the page computes
   // like the lab.
   const trained = toTrainedModel(
-    { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
+    { dataset: 'speeches', model: 'gpt-tiny', classNames: [], imageSize: 32 },
     initialParameters(
       buildModel('gpt-tiny', { ...speeches, classes: speeches.classNames.length }),
       1,

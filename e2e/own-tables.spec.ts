@@ -102,7 +102,7 @@ test('three people learn from a table each, of which no row leaves them, and get
       { timeout: 120_000 },
     )
   const summary = await tabs[0].summary()
-  expect(summary?.config).toMatchObject({ workers: 3, privacy: { id: 'masks' } })
+  expect(summary?.config).toMatchObject({ workers: 3, privacy: { id: 'secure-aggregation' } })
   expect(summary?.accuracy?.averaged).toBeGreaterThan(0.8)
   const simulated = await simulate(
     { dataset: `table:${files}` as 'own-table' },

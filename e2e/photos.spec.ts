@@ -84,7 +84,10 @@ test('five tabs teach three things with ten photos each, on a pretrained backbon
   await press(first, 'Train together')
   for (const tab of tabs) await tab.waitForPhase('finished')
   const summary = await tabs[0].summary()
-  expect(summary).toMatchObject({ config: { startFrom: 'photos', workers: 5 }, status: 'finished' })
+  expect(summary).toMatchObject({
+    config: { startFrom: 'backbone', workers: 5 },
+    status: 'finished',
+  })
 
   await watching.bringToFront()
   const offline = await context.newPage()

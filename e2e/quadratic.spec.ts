@@ -41,7 +41,7 @@ test('lab quadratic prints one line of JSON, and names what it cannot use', asyn
     'quadratic',
     '--steps',
     '50',
-    '--methods',
+    '--algorithms',
     'gmc,dmsgd',
     '--k',
     '1,2',

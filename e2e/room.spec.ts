@@ -188,7 +188,7 @@ const exchanges: Record<string, RunConfigInput> = {
   'sparse all-gather': { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.02 } },
   'averages behind masks': {
     algorithm: { id: 'pr-sgd-m', localSteps: 2 },
-    privacy: { id: 'masks' },
+    privacy: { id: 'secure-aggregation' },
   },
   'sums of many clients': {
     algorithm: { id: 'scaffold' },
@@ -238,7 +238,7 @@ test('noise is truly random in tabs, so two runs differ, but all tabs of a run s
       steps: 2,
       evaluateEvery: 2,
       algorithm: { id: 'dmsgd' },
-      privacy: { id: 'masks-and-noise' },
+      privacy: { id: 'secure-aggregation-and-dp' },
     })
     const summaries = await Promise.all(tabs.map((each) => each.summary()))
     expect(new Set(summaries.map((summary) => summary?.parametersSha256)).size).toBe(1)
@@ -262,7 +262,7 @@ const engines: Record<string, RunConfigInput> = {
   'averages weighed by the number of images': {
     algorithm: { id: 'fedadam', localSteps: 2 },
     partition: 'dirichlet-uneven',
-    shift: 'rotation',
+    featureSkew: 'rotation',
   },
   'workers of different speed': {
     algorithm: { id: 'fednova', localSteps: 3 },

@@ -215,7 +215,7 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   await page.getByLabel('A picture to try').setInputFiles(sheet('Blue', 900))
   await expect(saying(page, 'Your model'), 'the model is still there').toHaveText('Blue')
   const ofText = toTrainedModel(
-    { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
+    { dataset: 'speeches', model: 'gpt-tiny', classNames: [], imageSize: 32 },
     new Float32Array(buildModel('gpt-tiny', { imageShape: [1, 257, 1], classes: 43 }).size),
   )
   await page.getByLabel('safetensors file of a model').setInputFiles({

@@ -205,7 +205,7 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
   expect((await tabs[2].summary())?.config).toMatchObject({
     workers: 3,
     model: 'logistic',
-    privacy: { id: 'masks-and-noise' },
+    privacy: { id: 'secure-aggregation-and-dp' },
   })
 
   const worker = startLab([

@@ -82,7 +82,7 @@ async function startLab([program, ...args]: string[], flag: string): Promise<Chi
       '--port',
       String(PORT),
       '--no-open',
-      '--no-photo-network',
+      '--no-backbone',
     ],
     {
       cwd: root,

@@ -107,7 +107,7 @@ const trials = {
   attacks: (lab) =>
     lab.says(
       /\| D-SUM \| none \|/,
-      ...'attacks --algorithms d-sum --attackers 0 --defences none --workers 3 --steps 1'.split(
+      ...'attacks --algorithms d-sum --attackers 0 --aggregators none --workers 3 --steps 1'.split(
         ' ',
       ),
     ),
@@ -226,7 +226,7 @@ export class InstalledLab {
 
   whileServed(use, ...flags) {
     return this.whileRunning(
-      ['--port', '0', '--no-open', '--no-photo-network', ...flags],
+      ['--port', '0', '--no-open', '--no-backbone', ...flags],
       /http:\S+/,
       use,
     )

@@ -147,9 +147,9 @@ function drawings(
 }
 
 function labeled(pictures: Pictures): (config: RunConfig) => Examples {
-  return ({ pictureSize }) => ({
+  return ({ imageSize }) => ({
     images: new Uint8Array(
-      Buffer.concat(pictures.flat().map((picture) => resizeStoredImage(picture, pictureSize))),
+      Buffer.concat(pictures.flat().map((picture) => resizeStoredImage(picture, imageSize))),
     ),
     labels: Uint8Array.from(pictures.flatMap((own, label) => own.map(() => label))),
   })
@@ -177,7 +177,7 @@ async function compare(
     ]
     const [side] = getStoredImageShape(tested[0][0])
     const inputs = [
-      { ...buildLinearProbeSettings(...run), pictureSize: side },
+      { ...buildLinearProbeSettings(...run), imageSize: side },
       buildScratchSettings(...run),
     ]
     for (const [i, input] of inputs.entries())
@@ -205,10 +205,10 @@ async function accuracyOf(
   rowsOf: EmbedAll,
 ): Promise<number> {
   const withItsRows = async (some: Examples): Promise<Examples> =>
-    config.startFrom === 'photos'
+    config.startFrom === 'backbone'
       ? {
           ...some,
-          embeddings: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]),
+          embeddings: await rowsOf(some.images, [config.imageSize, config.imageSize, 3]),
         }
       : some
   const brought: Examples[] = []

@@ -167,7 +167,7 @@ it('the command has as few flags as possible, and names the GPU backend that a b
   expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe(
     'lab simulate --dataset cifar10 --model vit',
   )
-  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe(
+  expect(copied(parseRunConfig({ startFrom: 'backbone' }))).toBe(
     'lab simulate --train-images 10000 --test-images 500 --start-from backbone',
   )
   const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })

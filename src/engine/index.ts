@@ -298,10 +298,13 @@ export {
 } from './protection/attacks.ts'
 export { type Canary, type Exposure, parseCanary } from './protection/canary.ts'
 export {
+  applyPrivacySwitch,
   findDifferentialPrivacy,
   getPrivacyUnit,
   hasSecureAggregation,
+  isPrivacySwitch,
   MIN_SECURE_AGGREGATION_WORKERS,
+  privacySwitches,
 } from './protection/privacy.ts'
 export { drawParticipants } from './protection/sampling.ts'
 
@@ -362,15 +365,24 @@ export {
   countImagesPerWorker,
 } from './settings/fields/training.ts'
 export type { SettingOrigin } from './settings/layers.ts'
-export { findDifferingPaths, findMinimalChoices, isSameConfig } from './settings/minimal-choices.ts'
+export {
+  CONFIG_VERSION,
+  isConfigVersion,
+  migrateProvenance,
+  migrateSettings,
+  readPastConfig,
+} from './settings/migrate.ts'
+export { inferChoices, isSameConfig } from './settings/minimal-choices.ts'
+export { explainOldName } from './settings/old-names.ts'
 export {
   choosableSettingNames,
   filterValues,
+  findDifferingPaths,
   isChoosablePath,
+  isCompleteConfig,
   parseChoices,
   type SettingValues,
-  toCamelCaseName,
-  toDocumentedName,
+  toSettingName,
   toSettingPath,
 } from './settings/paths.ts'
 export { NO_SECURE_AGGREGATION_NOTE } from './settings/recipes/data.ts'
@@ -382,7 +394,6 @@ export {
   slowNetworkSettings,
 } from './settings/recipes/named.ts'
 export { buildTableRecipe, DEFAULT_EPSILON } from './settings/recipes/tables.ts'
-export { scriptDefaults } from './settings/recipes/versions.ts'
 export {
   isSettingKept,
   listNoteTexts,
@@ -402,36 +413,18 @@ export {
   usesCompressor,
 } from './settings/rounds.ts'
 export { getRunPartition } from './settings/run-partition.ts'
-export type { ResolvedSettings, ResolveOptions, UserDataFacts } from './settings/types.ts'
 export {
-  applyPrivacySwitch,
-  findStandardName,
-  isPrivacySwitch,
-  privacySwitches,
-  toStandardValue,
-  toStoredValue,
-} from './settings/versions/aliases.ts'
-export { getFrontEndBehavior, getRunBehavior } from './settings/versions/behavior.ts'
-export {
-  type ChangedDefault,
-  explainAssumedVersion,
-  findChoicesVersion,
-  findConfigVersion,
   getRunIdentity,
-  listChangedDefaults,
-  parseVersionedChoices,
-  readPastConfig,
-  resolveScripted,
   resolveStored,
   type StoredConfig,
   toStoredConfig,
-} from './settings/versions/stored.ts'
-export {
-  CONFIG_VERSION,
-  isCompleteConfig,
-  isConfigVersion,
-  usesLegacyPipeline,
-} from './settings/versions/versions.ts'
+} from './settings/stored.ts'
+export type {
+  ResolvedSettings,
+  ResolveOptions,
+  SettingsFile,
+  UserDataFacts,
+} from './settings/types.ts'
 
 // Reading what people type: names, numbers and text files.
 

@@ -33,8 +33,6 @@ export function join(
   options?: {
     /** stays in this tab */
     data?: Data | TextData
-    /** as in the settings; rows are read before a run has any */
-    defaults?: number
     name?: string
     /**
      * address of the lab whose code this is. In a page, the default is the lab from which the
@@ -69,8 +67,8 @@ export interface StrictSettings extends Omit<SchemaSettings, 'model'> {
    * MEAN/STD such as 0.5/0.5
    */
   normalization?: string
-  /** the version whose defaults apply to what you leave out; 5 repeats the runs of release 0.1.0 */
-  defaults?: number
+  /** the version of stored settings, such as those of a config.json */
+  version?: number
 }
 
 /**

@@ -18,7 +18,6 @@ import {
 import { createLabProgram } from '../../../src/cli/program.ts'
 import { projectFolder } from '../../../src/cli/system/paths.ts'
 import { algorithms, modelNames, settingGroupNames } from '../../../src/engine/index.ts'
-import { aliases } from '../../../src/engine/settings/versions/aliases.ts'
 import { CHECKOUT_COMMAND, formatMarkdownTable } from '../../../src/library/index.ts'
 import { settingsTypes } from './settings-types.ts'
 import { supportSection } from './support-page.ts'
@@ -151,12 +150,6 @@ ${sections.join('\n\n')}
 
 [Each algorithm's section](algorithms.md#index) explains its hyperparameters, with their defaults. Their flags are ${hyperparameters.join(', ')}.
 
-## Older names
-
-Where a flag has two names, the second is the older one. Both work in flags, links, config files, sweeps and the library. What the lab stores, such as \`config.json\`, results and links, keeps the older names.
-
-${table(['standard name', 'older and stored name'], olderNames())}
-
 \`secureAggregation\` and \`differentialPrivacy\` each switch one half of \`privacy\`.
 `
 }
@@ -172,15 +165,6 @@ const explainedElsewhere: Record<string, string> = {
 function settingRowOf(option: Option): string[] {
   const [flags, meaning, initial] = rowOf(option)
   return [flags, explainedElsewhere[option.long ?? ''] ?? meaning, initial]
-}
-
-function olderNames(): string[][] {
-  const values = Object.entries(aliases.values).flatMap(([owner, names]) =>
-    Object.entries(names).map((pair) => pair.map((name) => `${owner}: ${name}`)),
-  )
-  return [...Object.entries(aliases.settings), ...values].map((pair) =>
-    pair.map((name) => `\`${name}\``),
-  )
 }
 
 function rowOf(option: Option, localDefault?: string): string[] {

@@ -1,11 +1,10 @@
 /* Writes the library's types of all settings from their schema. */
 
 import { formatFlagHelp } from '../../../src/cli/flags/flag-help.ts'
-import { findStandardName, privacySwitches, toStandardValue } from '../../../src/engine/index.ts'
+import { privacySwitches, toSettingName } from '../../../src/engine/index.ts'
 import {
   type FieldSpec,
   flattenVariantFields,
-  getStoredFieldName,
   recipeField,
   runFields,
 } from '../../../src/library/index.ts'
@@ -14,13 +13,9 @@ export function settingsTypes(): string {
   const fields = [recipeField, ...flattenVariantFields(runFields)].filter(
     (field, i, all) => all.findIndex(({ path }) => path === field.path) === i,
   )
-  const members = fields.flatMap((field) => {
-    const [stored, standard] = [getStoredFieldName(field), findStandardName(field.path)]
-    const current = member(standard ?? stored, typeOf(field), formatFlagHelp(field))
-    return standard
-      ? [current, member(stored, typeOf(field), `The older name of \`${standard}\``)]
-      : [current]
-  })
+  const members = fields.map((field) =>
+    member(toSettingName(field.path), typeOf(field), formatFlagHelp(field)),
+  )
   const switches = Object.entries(privacySwitches).map(([name, help]) =>
     member(name, 'boolean', help),
   )
@@ -46,22 +41,19 @@ function typeOf(field: FieldSpec): string {
     case 'names':
       return 'readonly string[]'
     case 'choice':
-      return field.isNumeric ? field.options.join(' | ') : literals(field.path, field.options)
+      return field.isNumeric ? field.options.join(' | ') : literals(field.options)
     case 'variant': {
       const partsOf = (id: string) =>
         field.variants[id].map((part) => `; ${part.path.split('.')[1]}?: ${typeOf(part)}`).join('')
       const having = (parts: string) => field.options.filter((id) => partsOf(id) === parts)
       const objects = [...new Set(field.options.map(partsOf))].map(
-        (parts) => `{ id: ${literals(field.path, having(parts))}${parts} }`,
+        (parts) => `{ id: ${literals(having(parts))}${parts} }`,
       )
-      return [literals(field.path, field.options), ...objects].join('\n    | ')
+      return [literals(field.options), ...objects].join('\n    | ')
     }
     default:
       return field satisfies never
   }
 }
 
-const literals = (path: string, stored: readonly string[]) =>
-  [...new Set(stored.flatMap((value) => [`'${toStandardValue(path, value)}'`, `'${value}'`]))].join(
-    ' | ',
-  )
+const literals = (values: readonly string[]) => values.map((value) => `'${value}'`).join(' | ')

@@ -9,7 +9,7 @@ import {
   type Modality,
   modalities,
   parseChoices,
-  toDocumentedName,
+  toSettingName,
   tryResolveConfig,
   WRONG_VALUE_PATTERN,
 } from '../../../src/engine/index.ts'
@@ -66,7 +66,7 @@ function objectionOf(algorithm: string, ...names: string[]): string | undefined 
   return [
     ...issues.map(
       ({ field, message }) =>
-        `\`${toDocumentedName(field)}\`:${message.replace(WRONG_VALUE_PATTERN, '')}`,
+        `\`${toSettingName(field)}\`:${message.replace(WRONG_VALUE_PATTERN, '')}`,
     ),
     ...notes.map(({ text }) => text.replace(/^\w+/, '`$&`')),
   ][0]

@@ -53,7 +53,11 @@ it('says what to do before a run', () => {
 
 it.each([
   [
-    { 'privacy.id': 'masks', 'algorithm.id': 'own-rule', 'algorithm.rule': 'x = mix(x - eta g)' },
+    {
+      'privacy.id': 'secure-aggregation',
+      'algorithm.id': 'own-rule',
+      'algorithm.rule': 'x = mix(x - eta g)',
+    },
     'Fix before starting: Protection. Allowed with Your own rule: none, dp.',
   ],
   [{ alpha: '-1' }, 'Fix before starting: Dirichlet α. Enter a number from 0.001 to 1,000,000.'],

@@ -15,7 +15,7 @@ describe('parseUrl', () => {
     )
     expect(standard).toEqual(
       read(
-        'algorithm.id=fedavg&algorithm.localSteps=3&privacy.id=masks-and-noise&privacy.noise=2&shift=blur',
+        'algorithm.id=fedavg&algorithm.localSteps=3&privacy.id=secure-aggregation-and-dp&privacy.noiseMultiplier=2&shift=blur',
       ),
     )
     expect(standard.problems).toEqual([])

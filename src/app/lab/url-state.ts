@@ -1,7 +1,7 @@
 /*
  * Converts between the page's URL and its state. The query holds the *draft*, which is the form's
  * values for the next run, and the fragment holds the room and its secret. A link records the
- * version of the defaults that it was made with, so that it means the same run in later releases.
+ * version of its settings, so that later releases can migrate it.
  */
 
 import {
@@ -11,23 +11,17 @@ import {
   type ConfigIssue,
   choosableSettingNames,
   didYouMean,
-  explainAssumedVersion,
-  filterValues,
-  findChoicesVersion,
-  findMinimalChoices,
+  explainOldName,
   isImported,
   isPrivacySwitch,
-  isSettingKept,
   listNoteTexts,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
-  MAX_WORKERS,
-  parseVersionedChoices,
-  type ResolvedSettings,
+  migrateSettings,
+  type SettingValues,
   stripGraphSteps,
+  toSettingName,
   toSettingPath,
-  toStoredValue,
-  tryResolveConfig,
 } from '../../engine/index.ts'
 import {
   type Draft,
@@ -74,10 +68,6 @@ export interface UrlState {
 const MAX_PROBLEMS = 20
 /** The limit on the characters of all class names, with quotes around them. */
 const MAX_CLASS_NAMES_LENGTH = 2 * MAX_CLASSES * MAX_CLASS_NAME_LENGTH
-/**
- * Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it
- * and have version 1.
- */
 const VERSION_PARAMETER = 'v'
 /** Parameters that are not fields of a run. */
 const NON_SETTING_PARAMETERS = new Set<string>([
@@ -111,14 +101,41 @@ export function parseUrl(link: URL): UrlState {
   const simulatedText =
     url.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false)
   const simulated = parseSwitch('simulated', simulatedText, problems) ?? false
-  const linkDraft = parseDraft(url.searchParams, simulated, problems)
+  const { draft: linkDraft, notes } = readSettings(url.searchParams, simulated, problems)
   // A link to a lesson has no settings until somebody changes the form. Then the address contains
   // all choices.
-  const { draft, notes } =
-    lesson && Object.keys(linkDraft).length === 0
-      ? { draft: listTrialDrafts(lesson)[0], notes: [] }
-      : applyVersionDefaults(url.searchParams, linkDraft, problems)
+  const draft =
+    lesson && Object.keys(linkDraft).length === 0 ? listTrialDrafts(lesson)[0] : linkDraft
   return { draft, simulated, lesson, ...readRoomFromFragment(fragment, problems), problems, notes }
+}
+
+/** Returns the settings of a query as a valid draft, migrated from the link's version. */
+function readSettings(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]) {
+  const texts = Object.fromEntries(
+    [...query]
+      .filter(([name]) => !NON_SETTING_PARAMETERS.has(name))
+      .map(([name, text]) => [toSettingPath(name), text]),
+  )
+  const version = query.has(VERSION_PARAMETER)
+    ? removeTrailingPunctuation(query.get(VERSION_PARAMETER) ?? '')
+    : undefined
+  let namedFields: Draft = {}
+  const parseValues = (renamedTexts: SettingValues) => {
+    const renamedQuery = new URLSearchParams(renamedTexts as Record<string, string>)
+    namedFields = parseDraft(renamedQuery, simulated, problems)
+    return parseDraftChoices(namedFields)
+  }
+  try {
+    const { values, notes } = migrateSettings({ version, ...texts }, { parseValues })
+    const draft = removeInvalidFields({ ...toDraft(values), ...namedFields }, problems)
+    return { draft, notes: listNoteTexts(notes) }
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    for (const { field, message } of error.issues)
+      problems.push({ field: field === 'version' ? VERSION_PARAMETER : field, message })
+    parseValues(texts)
+    return { draft: removeInvalidFields(namedFields, problems), notes: [] }
+  }
 }
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
@@ -126,15 +143,16 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     ...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...NON_SETTING_PARAMETERS]),
   ]
   const draft: Record<string, string | boolean> = {}
-  for (const [name, text] of query) {
+  for (const [path, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
-    if (NON_SETTING_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
-    const path = toSettingPath(name)
+    if (isPrivacySwitch(path)) continue
     const kind = fieldByPath.get(path)?.kind
     if (!kind)
       problems.push({
-        field: name.slice(0, 60),
-        message: `not a field of a run; left out${didYouMean(name, knownNames)}`,
+        field: path.slice(0, 60),
+        message:
+          explainOldName(path, toSettingName) ??
+          `not a field of a run; left out${didYouMean(path, knownNames)}`,
       })
     else if (SIMULATED_ONLY_FIELDS.has(path) && !simulated)
       problems.push({
@@ -149,8 +167,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     else if (kind === 'names') draft[path] = text
     else if (kind === 'lines' || path === 'layers' || isFileContentSetting(path)) draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
-    else if (kind !== 'switch')
-      draft[path] = toStoredValue(path, removeTrailingPunctuation(text).slice(0, 60))
+    else if (kind !== 'switch') draft[path] = removeTrailingPunctuation(text).slice(0, 60)
     else {
       const isOn = parseSwitch(path, text, problems)
       if (isOn !== null) draft[path] = isOn
@@ -175,100 +192,11 @@ function applyPrivacySwitches(
   }
   for (const field of ['noiseMultiplier', 'dpClipNorm'])
     if (
-      query.has(field) &&
+      query.has(toSettingPath(field)) &&
       privacyId !== applyPrivacySwitch(privacyId, 'differentialPrivacy', true)
     )
       problems.push({ field, message: 'allowed only with differentialPrivacy=true' })
   return privacyId === undefined ? draft : { ...draft, 'privacy.id': privacyId }
-}
-
-const FORM_OPTIONS = { frontEnd: 'form' } as const
-
-/**
- * Applies the defaults of the link's version to the fields that the link omits. The form has
- * today's defaults, so those that differ become explicit values of the draft.
- */
-function applyVersionDefaults(
-  query: URLSearchParams,
-  linkDraft: Draft,
-  problems: ConfigIssue[],
-): Pick<UrlState, 'draft' | 'notes'> {
-  // Without any settings, the address is not a link to a run.
-  if (
-    Object.keys(linkDraft).length === 0 &&
-    !query.has(VERSION_PARAMETER) &&
-    !query.has('simulated')
-  )
-    return { draft: linkDraft, notes: [] }
-  const versionText = query.has(VERSION_PARAMETER)
-    ? removeTrailingPunctuation(query.get(VERSION_PARAMETER) ?? '')
-    : undefined
-  try {
-    const { version, isAssumed: isVersionAssumed } = parseVersionedChoices({
-      recipe: linkDraft.recipe,
-      version:
-        /^\s*\d/.test(versionText ?? '') && Number.isFinite(Number(versionText))
-          ? Number(versionText)
-          : versionText,
-    })
-    const validFields = removeInvalidFields(linkDraft, problems, version)
-    const linkedRun = tryResolveConfig(parseDraftChoices(validFields), { ...FORM_OPTIONS, version })
-    // A field that the link's version ignored must not take effect today.
-    const usedFields = filterValues(
-      validFields,
-      (path) => !linkedRun.unused.has(path) || isSettingKept(linkedRun, path),
-    )
-    const notes = linkedRun.notes.filter(
-      ({ field }) => field in validFields && !(field in usedFields),
-    )
-    if (isVersionAssumed && Object.keys(validFields).length > 0)
-      notes.unshift(
-        ...explainAssumedVersion(
-          linkedRun,
-          FORM_OPTIONS,
-          `&${VERSION_PARAMETER}=${CONFIG_VERSION}`,
-        ),
-      )
-    return {
-      draft: pinEarlierDefaults(usedFields, linkedRun, version),
-      notes: listNoteTexts(notes),
-    }
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error
-    problems.push(...error.issues.map(({ message }) => ({ field: VERSION_PARAMETER, message })))
-    return { draft: removeInvalidFields(linkDraft, problems), notes: [] }
-  }
-}
-
-/** Adds to a link's fields what today's form needs to train the run that the link meant. */
-function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version: number): Draft {
-  const scaledInLinkVersion = listWorkerScaledSettings(linkedRun, version)
-  const scaledToday = listWorkerScaledSettings(linkedRun, CONFIG_VERSION)
-  // Some settings are scaled with the number of workers. A link for real tabs does not know that
-  // number, so no fixed values can replace its version's rules. The field `defaults` then pins the
-  // version itself.
-  const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledToday.length > 0
-  if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
-
-  const changedDefaults = findMinimalChoices(
-    linkedRun.values,
-    FORM_OPTIONS,
-    parseDraftChoices(fields),
-  )
-  const formerlyUnscaledValues = filterValues(
-    linkedRun.values,
-    (path) => scaledToday.includes(path) && !scaledInLinkVersion.includes(path),
-  )
-  return { ...toDraft({ ...changedDefaults, ...formerlyUnscaledValues }), ...fields }
-}
-
-/** Returns the settings that a version derives from the number of workers. */
-function listWorkerScaledSettings({ choices }: ResolvedSettings, version: number): string[] {
-  const { origins } = tryResolveConfig(
-    { workers: MAX_WORKERS, ...choices },
-    { ...FORM_OPTIONS, version },
-  )
-  return Object.keys(origins).filter((path) => origins[path] === 'workers')
 }
 
 function parseSwitch(field: string, text: string, problems: ConfigIssue[]): boolean | null {
@@ -281,19 +209,12 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
   return null
 }
 
-function removeInvalidFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
-  const issues = tryResolveConfig(parseDraftChoices(draft), {
-    frontEnd: 'form',
-    version,
-  }).issues.filter(({ field }) => field in draft)
+function removeInvalidFields(draft: Draft, problems: ConfigIssue[]): Draft {
+  const issues = resolveDraft(draft).issues.filter(({ field }) => field in draft)
   problems.push(...issues)
   return issues.length === 0
     ? draft
-    : removeInvalidFields(
-        removeDraftFields(draft, ...issues.map(({ field }) => field)),
-        problems,
-        version,
-      )
+    : removeInvalidFields(removeDraftFields(draft, ...issues.map(({ field }) => field)), problems)
 }
 
 /**
@@ -339,8 +260,7 @@ export function writeUrl(
     .map((path) => [path, getLinkValue(path)] as const)
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
-  if (settings.length > 0)
-    url.searchParams.set(VERSION_PARAMETER, String(findChoicesVersion(resolveDraft(draft))))
+  if (settings.length > 0) url.searchParams.set(VERSION_PARAMETER, String(CONFIG_VERSION))
   for (const name of connectionParameters)
     for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
   // A URL with only a secret means the default room.

@@ -309,7 +309,7 @@ it('describes the clients, and not the workers that simulate them', () => {
   expect(describeConclusion(run({ rounds: 10 }, 0.5, 2), [before])).toMatch(
     /^With 10 rounds instead of 20, you lost 20 points, for half the bytes/,
   )
-  const hidden = { rounds: 20, privacy: { id: 'noise' }, augment: false } as const
+  const hidden = { rounds: 20, privacy: { id: 'dp' }, augment: false } as const
   expect(describeConclusion(run(hidden, 0.5, 2), [])).toMatch(
     /The run can have revealed at most ε = [\d.,]+ about any one client\.$/,
   )
@@ -344,13 +344,16 @@ it('names the setting with which training diverged', async () => {
 })
 
 it('states the privacy budget of a run with differential privacy', () => {
-  const private_ = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks-and-noise' } } as const
+  const private_ = {
+    algorithm: { id: 'dmsgd' },
+    privacy: { id: 'secure-aggregation-and-dp' },
+  } as const
   expect(describeConclusion(ended(private_, four(0.8)), [])).toMatch(
     /at most ε = [\d.]+ about any one image\.$/,
   )
   const hardly = {
     ...private_,
-    privacy: { id: 'masks-and-noise', noise: 0.1 },
+    privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 0.1 },
     steps: 5_000,
   } as const
   expect(describeConclusion(ended(hardly, four(0.8)), [])).toMatch(

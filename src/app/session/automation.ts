@@ -14,7 +14,7 @@ import {
   unpackWorker,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type BackendChoice, listNoteTexts, resolveScripted, sleep } from '../../engine/index.ts'
+import { type BackendChoice, listNoteTexts, resolveStored, sleep } from '../../engine/index.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveStartPage } from '../lab/page-actions.ts'
@@ -51,8 +51,9 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       const formResult = checkRunDraft(draft, workerCount)
       const scriptResult =
         config &&
-        resolveScripted(workerCount === null ? config : { ...config, workers: workerCount }, {
+        resolveStored(workerCount === null ? config : { ...config, workers: workerCount }, {
           isSimulated: simulated,
+          isFromProgram: true,
         })
       const runConfig = scriptResult ? scriptResult.config : formResult.config
       if (!runConfig)

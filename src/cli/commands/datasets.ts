@@ -14,12 +14,11 @@ import {
   publishedDatasets,
   speeches,
 } from '../../engine/index.ts'
-import { BACKBONE_NAME, ensureBackbone, prepareBackbone } from '../datasets/backbone.ts'
+import { ensureBackbone, prepareBackbone } from '../datasets/backbone.ts'
 import { findExistingCopy } from '../datasets/existing-copy.ts'
 import { findFileDataset } from '../datasets/file-dataset.ts'
 import { findLocalSource } from '../datasets/local-source.ts'
 import { type DatasetProgress, ensureDataset, prepareDataset } from '../datasets/prepare-dataset.ts'
-import { addValueAliases } from '../flags/aliased-option.ts'
 import { createNameParser } from '../flags/flag-values.ts'
 import { createInterruptSignal, Interrupted } from '../system/interrupt.ts'
 import { datasetsFolder } from '../system/paths.ts'
@@ -33,7 +32,7 @@ interface DatasetsOptions {
   force?: boolean
 }
 
-const preparableNames = [...publishedDatasetNames, speeches.name, BACKBONE_NAME]
+const preparableNames = [...publishedDatasetNames, speeches.name, 'backbone']
 
 export function createDatasetsCommand(): Command {
   return new Command('datasets')
@@ -41,12 +40,9 @@ export function createDatasetsCommand(): Command {
       'Prepare a data set or the pretrained backbone: from a local copy, or by downloading the official files',
     )
     .addArgument(
-      addValueAliases(
-        'datasets',
-        new Argument('<name>', 'data set')
-          .choices(preparableNames)
-          .argParser(createNameParser(preparableNames)),
-      ),
+      new Argument('<name>', 'data set')
+        .choices(preparableNames)
+        .argParser(createNameParser(preparableNames)),
     )
     .option(
       '--from <file-or-folder>',
@@ -60,12 +56,12 @@ export function createDatasetsCommand(): Command {
     .option('--force', 'prepare again, even if already done')
     .action(
       (
-        name: PublishedDatasetName | typeof speeches.name | typeof BACKBONE_NAME,
+        name: PublishedDatasetName | typeof speeches.name | 'backbone',
         options: DatasetsOptions,
         command: Command,
       ) => {
         if (name === speeches.name) return runForSpeeches(command)
-        if (name === BACKBONE_NAME) return runForBackbone(options)
+        if (name === 'backbone') return runForBackbone(options)
         return runForPublishedDataset(name, options)
       },
     )

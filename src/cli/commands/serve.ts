@@ -6,7 +6,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { cifarFormats } from '../../engine/index.ts'
 import { ICE_SERVER_SYNTAX, parseIceServer } from '../../p2p/index.ts'
-import { AliasedOption } from '../flags/aliased-option.ts'
 import { createNumberParser } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/server.ts'
 import { openBrowser } from '../system/open-browser.ts'
@@ -28,8 +27,8 @@ interface ServeOptions {
   ice?: string[]
   allow?: string[]
   open: boolean
-  /** False with --no-backbone, whose older name is --no-photo-network. */
-  photoNetwork: boolean
+  /** False with --no-backbone. */
+  backbone: boolean
 }
 
 export function createServeCommand(): Command {
@@ -72,12 +71,9 @@ export function createServeCommand(): Command {
       'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signaling; may be repeated',
       collectHostName,
     )
-    .addOption(
-      new AliasedOption(
-        'noPhotoNetwork',
-        '--no-backbone',
-        'do not download the pretrained backbone DINOv2 (88 MB, on first use), nor offer it to pages',
-      ),
+    .option(
+      '--no-backbone',
+      'do not download the pretrained backbone DINOv2 (88 MB, on first use), nor offer it to pages',
     )
     .option('--no-open', 'do not open a browser')
     .action(async (options: ServeOptions) => {
@@ -106,7 +102,7 @@ async function serve(options: ServeOptions): Promise<void> {
     ice,
     roomSecret: await loadOrCreateRoomSecret(),
     relay,
-    offersBackbone: options.photoNetwork,
+    offersBackbone: options.backbone,
     allow: [
       ...allow,
       ...(lanSetup || host ? listOwnHostNames() : []),

@@ -123,7 +123,7 @@ describe('flags', () => {
   it('take the recipe of the pretrained backbone with --start-from photos', async () => {
     const photos = await parse('--start-from', 'photos', '--test-images', '50')
     expect(photos).toMatchObject({
-      startFrom: 'photos',
+      startFrom: 'backbone',
       model: 'logistic',
       trainImages: 800,
       testImages: 50,
@@ -221,7 +221,7 @@ describe('flags', () => {
     ],
     ['--algorithm own-rule --beta 0.5', /it has --rule, whose lines set its numbers$/],
     [
-      '--algorithm gt-dsum --max-stale-rounds 2',
+      '--algorithm gt-dsum --max-staleness 2',
       /^--max-staleness: got 2, but --algorithm gt-dsum needs the vectors of all from the same/,
     ],
     [

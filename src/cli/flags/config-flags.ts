@@ -7,15 +7,16 @@
 
 import { type Command, Option } from 'commander'
 import {
-  CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
   filterValues,
   findDifferentialPrivacy,
-  getFrontEndBehavior,
+  findDifferingPaths,
   hasSecureAggregation,
+  inferChoices,
   isChoosablePath,
-  listChangedDefaults,
+  isCompleteConfig,
+  migrateSettings,
   parseChoices,
   parseJsonText,
   parseRunConfig,
@@ -25,11 +26,10 @@ import {
   type ResolveOptions,
   type RunConfig,
   resolveConfig,
-  resolveStored,
+  type SettingsFile,
   type SettingValues,
   TextError,
-  toCamelCaseName,
-  toStandardValue,
+  toSettingName,
   truncateText,
   tryResolveConfig,
 } from '../../engine/index.ts'
@@ -52,9 +52,8 @@ import {
   toFlag,
 } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
-import { AliasedOption, addValueAliases } from './aliased-option.ts'
 import { formatFlagDefault, formatFlagHelp, getHelpGroup } from './flag-help.ts'
-import { acceptOneOf, createNumberParser, suggestNames } from './flag-values.ts'
+import { acceptOneOf, suggestNames } from './flag-values.ts'
 import { readNamedFiles } from './named-files.ts'
 
 /**
@@ -70,17 +69,16 @@ export function addConfigFlags(command: Command): Command {
     '--dry-run',
     'print the settings that affect the run, with their origins (--json: all settings); train nothing',
   )
-  addDefaultsFlag(command)
   const addedFlags = new Set<string>()
   for (const field of [recipeField, ...flattenVariantFields(runFields)]) {
     // Several algorithms may share a hyperparameter.
     if (addedFlags.has(getFieldFlag(field))) continue
     addedFlags.add(getFieldFlag(field))
-    const option = new AliasedOption(field.path, formatFlagUsage(field), formatFlagHelp(field))
+    const option = new Option(formatFlagUsage(field), formatFlagHelp(field))
       .default(undefined, formatFlagDefault(field))
       .helpGroup(getHelpGroup(field))
     if (field.kind === 'switch') suggestNames(option, ['true', 'false'])
-    else if ('options' in field) addValueAliases(field.path, suggestNames(option, field.options))
+    else if ('options' in field) suggestNames(option, field.options)
     command.addOption(option)
     if (field.path === 'privacy.id')
       for (const [name, help] of Object.entries(privacySwitches))
@@ -94,53 +92,21 @@ export function addConfigFlags(command: Command): Command {
   return command
 }
 
-/** Adds --defaults, for scripts that were written for an earlier release. */
-export function addDefaultsFlag(command: Command): Command {
-  const help =
-    'what settings that you leave out mean: 1 has the defaults of all releases without this flag'
-  const option = new Option('--defaults <version>', `${help}; 1 to ${CONFIG_VERSION}`).default(
-    undefined,
-    String(CONFIG_VERSION),
-  )
-  return command.addOption(
-    option.argParser(
-      createNumberParser('--defaults', { integer: true, min: 1, max: CONFIG_VERSION }),
-    ),
-  )
-}
-
 const getFlagForPath = (path: string) => getFieldFlag({ path })
 
 /**
- * Prints the hyperparameters that the model's recipe (its preset) has set, and the other defaults
- * that have changed since version 1.
+ * Prints the values that the data set, the model and the algorithm have brought, unless the user
+ * has asked for them by naming a recipe or a file.
  */
-export function printChangedDefaults(
-  resolved: ResolvedSettings,
-  options: ResolveOptions = { frontEnd: 'flags' },
-): void {
-  if (resolved.choices.recipe !== undefined || options.file || options.data?.modality === 'tabular')
-    return
-  const changes = listChangedDefaults(
-    tryResolveConfig(resolved.choices, { ...options, version: 1 }),
-    resolved,
-  )
-  // The model's recipe has set the values whose origin is one of these settings.
-  const recipeChanges = changes.filter(({ path }) =>
-    ['dataset', 'model', 'algorithm', 'workers'].includes(resolved.origins[path]),
-  )
-  const schemaChanges = changes.filter(
-    ({ path, before }) => resolved.origins[path] === 'schema' && before !== 'none',
-  )
-  for (const { path, before, now } of schemaChanges)
-    process.stderr.write(
-      `${getFlagForPath(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`,
-    )
-  const recipeFlags = recipeChanges
-    .map(({ path, now }) => `${getFlagForPath(path)} ${now}`)
+function printRecipeValues(resolved: ResolvedSettings, { file, data }: ResolveOptions): void {
+  if (resolved.choices.recipe !== undefined || file || data) return
+  const plainValues = parseChoices(defaultConfig)
+  const recipeFlags = findDifferingPaths(resolved.values, plainValues)
+    .filter((path) => !['schema', 'user', 'implied'].includes(resolved.origins[path]))
+    .map((path) => `${getFlagForPath(path)} ${resolved.values[path]}`)
     .join(' ')
   if (recipeFlags)
-    process.stderr.write(`the model's recipe sets ${recipeFlags}; --dry-run shows every setting\n`)
+    process.stderr.write(`recipes set ${recipeFlags}; --dry-run shows every setting\n`)
 }
 
 /**
@@ -174,8 +140,7 @@ export async function planWithFlags<Plan extends { resolved: ResolvedSettings }>
   const draft = await readFileFlags(parseFlagsToDraft(flags))
   const options: ResolveOptions = {
     ...extraOptions,
-    file: settingsFromFile,
-    version: flags.defaults as number | undefined,
+    file: settingsFromFile && addChoices(settingsFromFile),
     frontEnd: 'flags',
     formatName: getFlagForPath,
   }
@@ -188,13 +153,19 @@ export async function planWithFlags<Plan extends { resolved: ResolvedSettings }>
         },
       ])
     const runPlan = await planRun(parseDraftChoices(draft), options)
-    if (flags.defaults === undefined && !flags.dryRun)
-      printChangedDefaults(runPlan.resolved, options)
+    if (!flags.dryRun) printRecipeValues(runPlan.resolved, options)
     printFasterBackendHint(draft.backend)
     printAmbiguousNumbers(draft, getFlagForPath)
     return runPlan
   } catch (error) {
-    throw error instanceof ConfigError ? new ConfigError(error.issues.map(toFlagIssue)) : error
+    if (!(error instanceof ConfigError)) throw error
+    const isOfFile = ({ field }: ConfigIssue) =>
+      field in (settingsFromFile?.values ?? {}) && !(field in draft)
+    throw new ConfigError(
+      error.issues.map((issue) =>
+        isOfFile(issue) ? toFileIssue(String(flags.config), issue) : toFlagIssue(issue),
+      ),
+    )
   }
 }
 
@@ -230,11 +201,10 @@ export async function refuseChangesToResumedRun(
     secureAggregation: hasSecureAggregation(config),
     differentialPrivacy: findDifferentialPrivacy(config) !== null,
   })
-  const { config: file, defaults } = flags
+  const { config: file } = flags
   const givenValues = Object.entries({
     ...(await readFileFlags(parseFlagsToDraft(flags))),
     ...(typeof file === 'string' && { config: file }),
-    ...(defaults !== undefined && { defaults: String(defaults) }),
   })
   const matchesSavedValue = (path: string, value: string | boolean) =>
     value === savedDraft[path] || parseFieldNumber(path, value) === Number(savedDraft[path])
@@ -248,12 +218,12 @@ export async function refuseChangesToResumedRun(
 }
 
 const formatSettingValue = (path: string, value: string | boolean) =>
-  isFileContentSetting(path) ? truncateText(String(value || 'none')) : toStandardValue(path, value)
+  isFileContentSetting(path) ? truncateText(String(value || 'none')) : value
 
 function parseFlagsToDraft(flags: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}
   for (const path of [...fieldByPath.keys(), ...Object.keys(privacySwitches)]) {
-    const value = flags[toCamelCaseName(path)]
+    const value = flags[toSettingName(path)]
     // A switch without a value is on.
     const text = value === true ? 'true' : value
     if (typeof text !== 'string') continue
@@ -308,27 +278,29 @@ function toFlagIssue({ field: path, message }: ConfigIssue): ConfigIssue {
   }
 }
 
-/** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
-const MAX_CONFIG_BYTES = 1_000_000
+const toFileIssue = (file: string, { field, message }: ConfigIssue): ConfigIssue => ({
+  field: `${file}: ${field}`,
+  message: formatFieldIssue(field, message),
+})
+
+/** Enough for the longest settings, an imported graph or a partition, as values and as choices. */
+const MAX_CONFIG_BYTES = 2_000_000
 
 /**
  * Reads a configuration, such as the `config.json` of an earlier run.
  * @throws ConfigError naming the file, the field, its value and what is allowed
  */
-async function readConfigFile(file: string): Promise<ResolvedSettings> {
+async function readConfigFile(file: string): Promise<SettingsFile> {
   try {
-    const fileChoices = parseChoices(parseJsonText(await readTextFile(file, MAX_CONFIG_BYTES)))
-    const resolved = resolveStored(parseNumbersInSettings(fileChoices), { frontEnd: 'file' })
-    printAmbiguousNumbers(fileChoices, (path) => `${file}: ${path}`)
-    return resolved
+    return migrateSettings(parseJsonText(await readTextFile(file, MAX_CONFIG_BYTES)), {
+      parseValues(values) {
+        printAmbiguousNumbers(values, (path) => `${file}: ${path}`)
+        return parseChoices(parseNumbersInSettings(values))
+      },
+    })
   } catch (error) {
     if (error instanceof ConfigError)
-      throw new ConfigError(
-        error.issues.map(({ field, message }) => ({
-          field: `${file}: ${field}`,
-          message: formatFieldIssue(field, message),
-        })),
-      )
+      throw new ConfigError(error.issues.map((issue) => toFileIssue(file, issue)))
     if (!(error instanceof TextError)) throw error
     throw new ConfigError([
       {
@@ -338,6 +310,15 @@ async function readConfigFile(file: string): Promise<ResolvedSettings> {
     ])
   }
 }
+
+/**
+ * Gives a configuration that does not remember its choices, such as one that a page has exported,
+ * the fewest that lead to it.
+ */
+const addChoices = (file: SettingsFile): SettingsFile =>
+  file.choices || !isCompleteConfig(file.values)
+    ? file
+    : { ...file, choices: inferChoices(file.values) }
 
 const defaultConfig = parseRunConfig({})
 
@@ -355,16 +336,8 @@ export async function readGivenSettings(flags: Record<string, unknown>, resumedC
   const { values, origins } = tryResolveConfig(graphAndPartition)
   const settingsFromFile =
     typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
-  // Unless the file has chosen it, the setting `pipelineVersion` depends on whether the data has
-  // its own test set, so the file's default for it is left out.
-  const isLeftToData = (path: string) =>
-    path === 'pipelineVersion' &&
-    settingsFromFile &&
-    getFrontEndBehavior(settingsFromFile.version).findsGivenSplit &&
-    settingsFromFile.origins[path] === 'schema'
   const givenSettings: Record<string, unknown> = {
-    ...(settingsFromFile &&
-      toDraft(filterValues(settingsFromFile.values, (path) => !isLeftToData(path)))),
+    ...(settingsFromFile && toDraft(settingsFromFile.values)),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
     ...graphAndPartition,

@@ -9,7 +9,6 @@ import {
   type FieldSpec,
   formatFlagUsage,
   getFieldsByAlgorithm,
-  getScriptDefault,
   isAlgorithmHyperparameter,
   recipeField,
   runFields,
@@ -61,7 +60,7 @@ export function formatFlagDefault(field: FieldSpec): string {
       variantField.initial !== field.initial && !isOffByDefault(variantField, field),
   )
   return [
-    getScriptDefault(field),
+    field.initial,
     ...deviatingAlgorithms.map(([id, variantField]) => `in ${id} ${variantField.initial}`),
   ].join('; ')
 }
@@ -76,7 +75,7 @@ export function listHyperparameterHelp(id: string): [usage: string, help: string
     const choices = field.kind === 'choice' ? field.options.join(', ') : formatRange(field)
     return [
       formatFlagUsage(field),
-      `${[field.help, choices].filter(Boolean).join('; ')} (default ${getScriptDefault(field)})`,
+      `${[field.help, choices].filter(Boolean).join('; ')} (default ${field.initial})`,
     ]
   })
 }

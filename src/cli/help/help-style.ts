@@ -1,6 +1,6 @@
 import type { Argument, Command, HelpConfiguration, Option } from 'commander'
 import { truncateText } from '../../engine/index.ts'
-import { formatOlderNamesHelp } from '../flags/aliased-option.ts'
+import { explainOldFlag } from '../flags/old-flags.ts'
 
 /** Lists choices and defaults in the same way as errors and the dashboard's form do. */
 const helpStyle: HelpConfiguration = {
@@ -27,8 +27,9 @@ export function applyHelpStyle(command: Command): Command {
   const names = command.commands.map((subcommand) => subcommand.name()).join(', ')
   return command
     .configureHelp(helpStyle)
-    .addHelpText('after', formatOlderNamesHelp(command))
-    .configureOutput({ outputError: (message, write) => write(truncateLongLines(message)) })
+    .configureOutput({
+      outputError: (message, write) => write(explainOldFlag(message) ?? truncateLongLines(message)),
+    })
     .showHelpAfterError(`${names ? `commands: ${names} ` : ''}(--help says more)`)
 }
 

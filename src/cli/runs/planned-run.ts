@@ -14,11 +14,9 @@ import {
   toTrainedModel,
 } from '../../cluster/index.ts'
 import {
-  CONFIG_VERSION,
   ConfigError,
   type Examples,
   getDataTraits,
-  getFrontEndBehavior,
   getModelModality,
   type Insight,
   isPretrained,
@@ -134,25 +132,20 @@ export async function planRun(
 
 /**
  * Adds the flags that follow from a trained model. These include its data set, unless a recipe or a
- * configuration file may name one, or --defaults asks for a version in which a model passed on no
- * data set.
+ * configuration file may name one.
  */
 function addModelFlags(
   initialModel: TrainedModel,
   flags: Record<string, unknown>,
 ): Record<string, unknown> {
   const { dataset } = initialModel.provenance ?? {}
-  const inheritsDataset =
-    flags.config === undefined &&
-    getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION)).takesDatasetFromModel &&
-    flags.recipe === undefined
+  const inheritsDataset = flags.config === undefined && flags.recipe === undefined
   return {
     model: initialModel.model,
     layers: initialModel.layers,
     whitening: `${initialModel.whitening ?? false}`,
     ...(dataset && inheritsDataset && getDataTraits({ dataset }).isLoadable && { dataset }),
-    /** `startFrom: 'photos'` is the stored spelling of "start from the pretrained backbone". */
-    ...(getModelModality(initialModel).needsBackbone && { startFrom: 'photos' }),
+    ...(getModelModality(initialModel).needsBackbone && { startFrom: 'backbone' }),
     ...(isPretrained(initialModel.model) && getLoraFlags(initialModel)),
     ...flags,
   }
@@ -187,7 +180,7 @@ export async function executeRun<Result extends RecordedRun>(
   run: PlannedRun,
   train: (run: RunToTrain) => Promise<Result>,
 ) {
-  const { config, out, links, resumed, initialModel, userData, notes, dataFlags } = run
+  const { config, out, links, resumed, initialModel, userData, notes, choices, dataFlags } = run
   if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
   const progress = new RunProgress(config)
   const savedWorkers =
@@ -203,6 +196,7 @@ export async function executeRun<Result extends RecordedRun>(
     files: userData?.files,
     provenance: userData?.provenance,
     notes,
+    choices,
     createModelSideFiles,
     onWritten,
   }

@@ -46,6 +46,7 @@ import {
   type Provenance,
   parseProvenance,
   type RunConfig,
+  type SettingValues,
   toStoredConfig,
 } from '../../engine/index.ts'
 import { buildWorkerTable, formatCsv } from '../../library/index.ts'
@@ -162,7 +163,10 @@ class ResultsFolder {
     const { destination } = this
     const { facts } = this.summary
     const metricsFile = path.join(this.path, METRICS_FILE)
-    const configJson = formatJsonFile(toStoredConfig(facts.config))
+    const configJson = formatJsonFile({
+      ...toStoredConfig(facts.config),
+      choices: destination.choices,
+    })
     writeFileSync(path.join(this.path, 'config.json'), configJson, { flush: true })
     for (const [name, content] of Object.entries(destination.files ?? {}))
       writeFileSync(path.join(this.path, name), content)
@@ -416,11 +420,12 @@ export const formatJsonFile = (value: unknown) => `${JSON.stringify(value, null,
 
 /**
  * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists.
- * `files` are written there, by name, when the run begins. `notes` go into its summary, and
+ * `files` are written there, by name, when the run begins. `choices` go into its config.json, `notes` into its summary, and
  * `provenance` into its model files.
  */
 export type ResultsDestination = ({ root: string } | { folder: string }) & {
   files?: Record<string, string>
+  choices?: SettingValues
   provenance?: Provenance
   notes?: string[]
   createModelSideFiles?: CommandExtra['createModelSideFiles']

@@ -18,7 +18,6 @@ import {
   resolveInputFormat,
   settingDefinitions,
   type TrainedModel,
-  toStandardValue,
   toStoredConfig,
   truncateText,
 } from '../../engine/index.ts'
@@ -89,8 +88,8 @@ function listParentModelNotes(
 }
 
 async function resolveNewRun(flags: Flags, options: ResolveOptions): Promise<RunSettings> {
-  const { config, origins, notes } = await resolveFlags(flags, options)
-  return { config, origins, notes: listNoteTexts(notes) }
+  const { config, origins, choices, notes } = await resolveFlags(flags, options)
+  return { config, origins, choices, notes: listNoteTexts(notes) }
 }
 
 async function resolveResumedRun(
@@ -143,7 +142,7 @@ export function printDryRun({ config, origins, notes }: RunSettings, asJson = fa
   const formatRow = (name: string, value: unknown, origin: string) =>
     `${name.padEnd(32)}${truncateText(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
   const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
-    formatRow(getFieldFlag({ path }), toStandardValue(path, value), origins[path]),
+    formatRow(getFieldFlag({ path }), value, origins[path]),
   )
   const omissionNote = 'Settings that are off or have no effect here are left out; --json has all.'
   const table = [

@@ -6,6 +6,7 @@ import type {
   Provenance,
   RunConfig,
   SettingOrigin,
+  SettingValues,
   TrainedModel,
 } from '../../engine/index.ts'
 
@@ -23,6 +24,8 @@ export interface RunSettings {
   config: RunConfig
   /** For each setting, where its value comes from, such as the user or a recipe. */
   origins: Record<string, SettingOrigin>
+  /** What the user has chosen, which config.json remembers. A resumed run has none. */
+  choices?: SettingValues
   /** Remarks for the user. */
   notes: string[]
   /** The user's data, if --dataset names a file or folder. */

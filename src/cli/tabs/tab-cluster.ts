@@ -243,8 +243,7 @@ export class TabCluster {
       start: (isRestored) =>
         isRestored
           ? follower.page.evaluate((config) => window.lab.checkpoints.restore(config), config)
-          : // `toStoredConfig` adds the version, without which the page would assume an old one.
-            follower.page.evaluate(
+          : follower.page.evaluate(
               (config) => window.lab.start(config, { simulated: false }),
               toStoredConfig(config),
             ),

@@ -59,7 +59,7 @@ it('orders the same end of a round from all workers every 30 s, until one of the
 
 it.each<[string, string[], typeof config]>([
   ['in several browsers', ['a', 'b'], {}],
-  ['with differential privacy', ['a', 'a'], { privacy: { id: 'noise' } }],
+  ['with differential privacy', ['a', 'a'], { privacy: { id: 'dp' } }],
 ])('orders no checkpoint %s', async (_, browsers, settings) => {
   const pages = await startRun(browsers, settings)
   await train(pages, 15)

@@ -102,16 +102,16 @@ async function loadShardData(
  * @param split the worker's own test split, if the user's partition has one
  */
 export function withFeatureSkew(
-  { shift: featureShift, workers, ownModelTests }: RunConfig,
+  { featureSkew, workers, ownModelTests }: RunConfig,
   worker: number,
   data: WorkerData,
   split?: Examples,
 ): WorkerData {
   const { shard, test, classes, imageShape } = data
   const classCounts = countExamplesByClass(shard.labels, classes)
-  if (featureShift === 'none') return { ...data, local: { counts: classCounts, split } }
+  if (featureSkew === 'none') return { ...data, local: { counts: classCounts, split } }
   const applySkew = (images: Uint8Array) =>
-    applyFeatureShift(images, imageShape, featureShift, { rank: worker % workers, workers })
+    applyFeatureShift(images, imageShape, featureSkew, { rank: worker % workers, workers })
   // `ownModelTests` limits the test examples of a local model; 0 means all.
   const labels = test.labels.subarray(0, ownModelTests || undefined)
   const images = applySkew(test.images.subarray(0, labels.length * countImageBytes(imageShape)))

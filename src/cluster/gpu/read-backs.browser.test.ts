@@ -60,7 +60,7 @@ const dense: Record<string, RunConfigInput> = {
   'DP-SGD': {
     model: 'cnn-tiny',
     algorithm: everyStep,
-    privacy: { id: 'noise', noise: 0.1, clip: 1 },
+    privacy: { id: 'dp', noiseMultiplier: 0.1, dpClipNorm: 1 },
   },
 }
 const compressed = Object.fromEntries(

@@ -44,15 +44,12 @@ export function countTrainedExamples(config: RunConfig): number {
  * last evaluation use only a sample of the test set. A setting that is 0 means no limit.
  */
 export function countEvaluatedExamples(config: RunConfig): number {
-  const { workers, heldOutImages, ownModelTests: maxLocalTests, testViews } = config
+  const { workers, heldOutImages, testTimeAugmentation } = config
   const tableLayout = parseTableLayout(config.table)
   const testSetSize =
     heldOutImages ||
     (tableLayout ? tableLayout.rows / ROWS_PER_TEST_ROW / workers : config.testImages)
-  const partOfTestSet = config.splitLocalTests
-    ? Math.min(testSetSize, getMaxSplitExamples(config)) / workers
-    : 0
-  const localTestSize = Math.min(testSetSize, Math.max(partOfTestSet, maxLocalTests || testSetSize))
+  const localTestSize = countLocalTests(config, testSetSize)
   const typicalStep = TYPICAL_EVALUATION_FRACTION * config.steps
   const quickSizes = getQuickEvaluationSizes(config, typicalStep)
   const examplesPerQuickEvaluation =
@@ -62,13 +59,23 @@ export function countEvaluatedExamples(config: RunConfig): number {
   const evaluationCount = countEvaluations(config)
   if (examplesPerQuickEvaluation)
     return (
-      testViews *
+      testTimeAugmentation *
       ((evaluationCount - 1) * examplesPerQuickEvaluation + testSetSize + workers * localTestSize)
     )
-  return (
-    testViews *
-    (countAveragedEvaluations(config) * testSetSize + evaluationCount * workers * localTestSize)
-  )
+  const interimSize = Math.min(testSetSize, config.interimTestImages || testSetSize)
+  const interimLocalSize = countLocalTests(config, interimSize)
+  const interimExamples =
+    (countAveragedEvaluations(config) - 1) * interimSize +
+    (evaluationCount - 1) * workers * interimLocalSize
+  return testTimeAugmentation * (interimExamples + testSetSize + workers * localTestSize)
+}
+
+/** Returns on how many examples of a test set each worker tests its local model. */
+function countLocalTests(config: RunConfig, testSetSize: number): number {
+  const partOfTestSet = config.splitLocalTests
+    ? Math.min(testSetSize, getMaxSplitExamples(config)) / config.workers
+    : 0
+  return Math.min(testSetSize, Math.max(partOfTestSet, config.ownModelTests || testSetSize))
 }
 
 /**

@@ -57,7 +57,7 @@ function modelOf(
     start,
     (value) => (value + 0.05 * (uniform() - 0.5)) * (1 + 0.2 * (uniform() - 0.5)),
   )
-  return toTrainedModel({ dataset: 'own', model, classNames, pictureSize: 32, whitening }, weights)
+  return toTrainedModel({ dataset: 'own', model, classNames, imageSize: 32, whitening }, weights)
 }
 
 describe('a model as safetensors', () => {
@@ -110,14 +110,14 @@ describe('a model as safetensors', () => {
     expect(() =>
       createWorkersFromModel(trained, parseRunConfig({ model: 'vit', whitening: false })),
     ).toThrow('takes images of 16 x 8 x 1, not 32 x 32 x 3')
-    const own = parseRunConfig({ dataset: 'own', classNames: ['a', 'b'], pictureSize: 64 })
+    const own = parseRunConfig({ dataset: 'own', classNames: ['a', 'b'], imageSize: 64 })
     const large = modelFor({ ...own, ...resolveInputFormat(own) })
     expect(() =>
       createWorkersFromModel(toTrainedModel(own, initialParameters(large, 1)), {
         ...own,
-        pictureSize: 32,
+        imageSize: 32,
       }),
-    ).toThrow('takes images of 64 x 64 x 3, not 32 x 32 x 3; take pictureSize 64')
+    ).toThrow('takes images of 64 x 64 x 3, not 32 x 32 x 3; take imageSize 64')
   })
 
   it('says what is wrong with another file', () => {
@@ -163,7 +163,7 @@ afterAll(() => Object.assign(globalThis, { Worker }))
 
 it('a language model generates the same text after a round trip, and its page keeps the credit for its training data', async () => {
   const trained = toTrainedModel(
-    { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
+    { dataset: 'speeches', model: 'gpt-tiny', classNames: [], imageSize: 32 },
     modelOf('gpt-tiny').weights,
   )
   const written = async (by: TrainedModel) => {
@@ -176,7 +176,7 @@ it('a language model generates the same text after a round trip, and its page ke
   expect(await written(readSafetensors(writeSafetensors(trained)))).toBe(await written(trained))
   // People's own texts are one class, of which a model of pictures could learn nothing.
   const ofOwn = toTrainedModel(
-    { dataset: 'own-texts', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
+    { dataset: 'own-texts', model: 'gpt-tiny', classNames: [], imageSize: 32 },
     trained.weights,
   )
   expect(readSafetensors(writeSafetensors(ofOwn))).toMatchObject({

@@ -18,6 +18,7 @@ import {
   type LibraryInputFormat,
   listTensors,
   loraSettings,
+  migrateProvenance,
   modelNames,
   parseProvenance,
   parseTableLayout,
@@ -240,8 +241,10 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
       'model',
       `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`,
     )
-  const provenanceJson = (__metadata__ as { provenance?: string }).provenance
-  const provenance = parseProvenance(provenanceJson)
+  const provenanceJson = (__metadata__ as { provenance?: unknown }).provenance
+  const provenance = parseProvenance(
+    typeof provenanceJson === 'string' ? migrateProvenance(provenanceJson) : undefined,
+  )
   if (provenanceJson !== undefined && !provenance)
     throw new LabError('model', 'is damaged: its metadata have no valid provenance')
   const description = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }

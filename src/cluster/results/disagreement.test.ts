@@ -72,8 +72,8 @@ it('tracking aligns the directions but not the gradients, also as a typed rule; 
 })
 
 it.each<RunConfigInput>([
-  { privacy: { id: 'noise' } },
-  { privacy: { id: 'masks' }, algorithm: { id: 'fedavg' } },
+  { privacy: { id: 'dp' } },
+  { privacy: { id: 'secure-aggregation' }, algorithm: { id: 'fedavg' } },
   { workers: 1 },
 ])('%j sends no sketches', async (settings) => {
   const { events } = await run({ ...settings, steps: 4 })

@@ -13,7 +13,6 @@ import {
   formatNameList,
   getDataNouns,
   getDataTraits,
-  getRunBehavior,
   type RunConfig,
   resolveInputFormat,
   sum,
@@ -37,7 +36,7 @@ export interface RunResult {
   accuracy: Scores
   loss: Scores
   /**
-   * For regression; null otherwise, and for runs of `pipelineVersion` 5, which have only a rough R²
+   * For regression; null otherwise, and for tables of layout 1, which have only a rough R²
    * as their accuracy.
    */
   regression: Record<'r2' | 'rmse' | 'mae', Scores> | null
@@ -193,10 +192,9 @@ export function describeTestSets(
   ].map((count) => count?.toLocaleString('en-US'))
   const examplesNoun = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
   // Personal tensors are never averaged, so the averaged model is tested with those of some worker.
-  const personalTensorsOwner =
-    getRunBehavior(config).firstTestsAveraged && getDataTraits(config).hasCommonTestSet
-      ? 'worker 0'
-      : 'whoever tests, which no single file has'
+  const personalTensorsOwner = getDataTraits(config).hasCommonTestSet
+    ? 'worker 0'
+    : 'whoever tests, which no single file has'
   const isTestSetSplit = config.splitLocalTests && maxLocalCount !== averagedCount
   const sampleAccuracy = testSizes?.averagedAccuracyOnSample
   let eachPhrase = isTestSetSplit ? 'each, which together are the same ones' : 'each'

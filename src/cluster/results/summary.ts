@@ -28,6 +28,7 @@ import { type Disagreement, listDisagreements } from './disagreement.ts'
 import { computeRunResult, countServerBytes, type RunResult, type Scores } from './result.ts'
 import {
   describeRosterChanges,
+  EARLIER_TRAINER_WARNING,
   identifyRosterChange,
   listEvaluationWarnings,
   listIndexWarnings,
@@ -268,6 +269,7 @@ export function summarizeRun(
     config: toStoredConfig(config),
     notes,
     warnings: [
+      ...(config.earlierTrainer ? [EARLIER_TRAINER_WARNING] : []),
       ...listIndexWarnings(config, events),
       ...listEvaluationWarnings(config, evaluations),
       ...describeRosterChanges(events),

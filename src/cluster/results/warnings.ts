@@ -141,3 +141,6 @@ export function describeRosterChanges(events: readonly MetricEvent[]): string[] 
   const sortedChanges = [...changes.values()].sort((a, b) => a.step - b.step)
   return sortedChanges.map(({ step, message }) => `The workers changed at step ${step}: ${message}`)
 }
+
+export const EARLIER_TRAINER_WARNING =
+  'This run began with an earlier trainer. Today’s trainer continues or repeats it with slightly different numbers.'

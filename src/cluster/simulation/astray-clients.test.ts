@@ -89,7 +89,7 @@ it('a client whose steps grow without limit ends a run, but not if clients are c
   await expect(train(growing(), long)).rejects.toThrow(
     /training diverged; .* or clip gradients or clients$/,
   )
-  const { accuracy, losses } = await train(growing(), { ...long, clipClients: 1 })
+  const { accuracy, losses } = await train(growing(), { ...long, clientClipNorm: 1 })
   expect(accuracy?.averaged).toBeGreaterThan(0.3)
   expect(losses.every(Number.isFinite)).toBe(true)
 })
@@ -98,11 +98,11 @@ it.each(['scaffold', 'fednova', 'feddyn', 'fedadam'])('the same holds with %s', 
   await expect(train(growing(), { algorithm: { id }, rounds: 20 })).rejects.toThrow(
     'training diverged',
   )
-  const { loss } = await train(growing(), { algorithm: { id }, clipClients: 1 })
+  const { loss } = await train(growing(), { algorithm: { id }, clientClipNorm: 1 })
   expect(loss?.averaged).toBeLessThan(4)
 })
 
-const noise = { id: 'noise', clip: 1, noise: 0.1 } as const
+const noise = { id: 'dp', dpClipNorm: 1, noiseMultiplier: 0.1 } as const
 const alone: RunConfigInput = {
   clients: 0,
   rounds: 0,
@@ -112,8 +112,8 @@ const alone: RunConfigInput = {
 }
 
 it.each<[string, RunConfigInput]>([
-  ['a clipped client', { clipClients: 1 }],
-  ['one that is the only client of a worker', { clipClients: 1, workers: 10 }],
+  ['a clipped client', { clientClipNorm: 1 }],
+  ['one that is the only client of a worker', { clientClipNorm: 1, workers: 10 }],
   ['a client that noise hides', { privacy: noise }],
   ['an image that noise hides', { ...alone, privacy: noise }],
 ])('%s counts as a zero update if it is not finite', async (_, input) => {
@@ -144,7 +144,7 @@ it('sends no numbers that noise does not hide, whatever the settings allow', asy
   const hidden = parseRunConfig({
     ...config,
     algorithm: { id: 'fedavg' },
-    privacy: { id: 'noise' },
+    privacy: { id: 'dp' },
   })
   const options = { run: 'r', backend }
   await expect(

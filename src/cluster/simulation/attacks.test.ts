@@ -63,7 +63,7 @@ async function combined(
   ])
   const exchanges = members.map((self, worker) => {
     const place = {
-      run: 'defence',
+      run: 'robustAggregation',
       self,
       roster: { number: 1, members },
       transport: network.transport(self),
@@ -77,14 +77,18 @@ async function combined(
 it('robust aggregation leaves out as many vectors as there are attackers', async () => {
   const numbers = [1, 1, 1, 1, 3, 90, 90]
   const fedavg = { algorithm: { id: 'fedavg' }, attackers: 2 }
-  expect(await combined({ ...fedavg, defence: 'trimmed-mean' }, numbers, 'average')).toEqual(
-    numbers.map(() => expect.closeTo(5 / 3, 5)),
-  )
-  expect(await combined({ ...fedavg, defence: 'multi-krum' }, numbers, 'average')).toEqual(
-    numbers.map(() => expect.closeTo(7 / 5, 5)),
-  )
+  expect(
+    await combined({ ...fedavg, robustAggregation: 'trimmed-mean' }, numbers, 'average'),
+  ).toEqual(numbers.map(() => expect.closeTo(5 / 3, 5)))
+  expect(
+    await combined({ ...fedavg, robustAggregation: 'multi-krum' }, numbers, 'average'),
+  ).toEqual(numbers.map(() => expect.closeTo(7 / 5, 5)))
   // Each of nine workers combines five vectors. Those that hear worker 8 leave its vector out.
-  const torus = { algorithm: { id: 'd-psgd' }, topology: 'torus', defence: 'multi-krum' } as const
+  const torus = {
+    algorithm: { id: 'd-psgd' },
+    topology: 'torus',
+    robustAggregation: 'multi-krum',
+  } as const
   expect(await combined(torus, [1, 1, 1, 1, 1, 1, 1, 1, 90], 'mix')).toEqual([
     1, 1, 1, 1, 1, 1, 1, 1, 1,
   ])

@@ -89,7 +89,7 @@ it('stale vectors let a run go on while now and then one worker is slow', {
   }
   const [exact, late] = [
     await runWithHiccups(small),
-    await runWithHiccups({ ...small, maxStaleRounds: 4 }),
+    await runWithHiccups({ ...small, maxStaleness: 4 }),
   ]
   // Alone, a worker needs 100 ms + 5 % of 1,000 ms per step. On a ring it also waits for the
   // hiccups of the others.

@@ -200,7 +200,8 @@ it('learn for themselves: the mean of all clients is not what one of them learns
 })
 
 it('get the same noise of differential privacy, however many workers simulate them', async () => {
-  const privacy = (clip: number, noise: number) => ({ id: 'noise', clip, noise }) as const
+  const privacy = (dpClipNorm: number, noiseMultiplier: number) =>
+    ({ id: 'dp', clip, noise }) as const
   const noisy = { algorithm: { id: 'fedavg' }, privacy: privacy(0.01, 1) } as const
   const one = modelOf(await train(noisy))
   expect(modelOf(await train({ ...noisy, workers: 3 }))).toEqual(one)
@@ -289,21 +290,21 @@ it.each<[RunConfigInput, string]>([
   [{ clientsPerRound: 31 }, 'clientsPerRound: got 31; allowed: at most 30, the number of clients'],
   [{ candidates: 5 }, 'candidates: got 5; allowed: 0, or 7 to 30'],
   [
-    { clipClients: 5, privacy: { id: 'noise' } },
-    'clipClients: got 5, but differential privacy has a limit of its own, dpClipNorm; allowed: 0',
+    { clientClipNorm: 5, privacy: { id: 'dp' } },
+    'clientClipNorm: got 5, but differential privacy has a limit of its own, dpClipNorm; allowed: 0',
   ],
   [{ participation: 0.5 }, 'participation: got 0.5; allowed: 1 with clients'],
   [{ attack: 'nan', workers: 3 }, 'attack: got "nan"; allowed: none with clients'],
   [
-    { privacy: { id: 'masks' }, workers: 3 },
+    { privacy: { id: 'secure-aggregation' }, workers: 3 },
     'privacy.id: got "secure-aggregation"; allowed with clients: none, dp',
   ],
   [
-    { privacy: { id: 'noise' }, algorithm: { id: 'scaffold' } },
+    { privacy: { id: 'dp' }, algorithm: { id: 'scaffold' } },
     'allowed with SCAFFOLD and clients: none. Its clients send more than a model',
   ],
   [
-    { privacy: { id: 'noise' }, rounds: 1_000_000 },
+    { privacy: { id: 'dp' }, rounds: 1_000_000 },
     'allowed with differential privacy and 30 clients: at most 666666 rounds',
   ],
   [

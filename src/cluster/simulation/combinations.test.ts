@@ -38,7 +38,7 @@ const features: object[] = [
   { float16: true },
   { clipNorm: 1 },
   { fineTuneSteps: 2 },
-  { defence: 'median', topology: 'complete' },
+  { robustAggregation: 'median', topology: 'complete' },
   { clients: 20, clientsPerRound: 4 },
 ]
 

@@ -229,7 +229,7 @@ it.each<[RunConfigInput, RegExp]>([
     /^compressUpdates: got true; allowed: false with dropRate/,
   ],
   [
-    { algorithm: { id: 'fedavg' }, compressUpdates: true, privacy: { id: 'masks' } },
+    { algorithm: { id: 'fedavg' }, compressUpdates: true, privacy: { id: 'secure-aggregation' } },
     /^compressUpdates: .* secure aggregation/,
   ],
   [

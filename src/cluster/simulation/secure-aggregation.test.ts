@@ -74,7 +74,7 @@ it.each<AlgorithmConfig>([
   '$id with secure aggregation: the remaining workers continue with one model when a worker vanishes in a round',
   async (algorithm) => {
     const ends = await run(
-      { algorithm, compressor: { id: 'block', ratio: 0.1 }, privacy: { id: 'masks' } },
+      { algorithm, compressor: { id: 'block', ratio: 0.1 }, privacy: { id: 'secure-aggregation' } },
       true,
     )
     expect(ends.map(({ rank }) => rank).sort()).toEqual([0, 1, 2])
@@ -83,11 +83,11 @@ it.each<AlgorithmConfig>([
 )
 
 it('simulated noise follows from the seed, and is masked as well', async () => {
-  const privacy = { id: 'masks-and-noise' as const }
+  const privacy = { id: 'secure-aggregation-and-dp' as const }
   const [first, again, other] = [
     await run({ algorithm: { id: 'dmsgd' }, privacy }),
     await run({ algorithm: { id: 'dmsgd' }, privacy }),
-    await run({ algorithm: { id: 'dmsgd' }, privacy: { ...privacy, noise: 2 } }),
+    await run({ algorithm: { id: 'dmsgd' }, privacy: { ...privacy, noiseMultiplier: 2 } }),
   ].map(([{ parametersSha256 }]) => parametersSha256)
   expect(again).toBe(first)
   expect(other).not.toBe(first)

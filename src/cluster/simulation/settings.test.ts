@@ -12,7 +12,7 @@ import {
   resolveConfig,
   type SettingValues,
   settingDefinitions,
-  toDocumentedName,
+  toSettingName,
   toSettingPath,
   tryResolveConfig,
 } from '../../engine/index.ts'
@@ -199,7 +199,7 @@ const bases = contexts.map((context) =>
     .filter((base) => {
       const { issues, notes } = tryResolveConfig(base)
       // The median of sparse messages learns nothing, whatever else is set.
-      return issues.length === 0 && !notes.some(({ field }) => field === 'defence')
+      return issues.length === 0 && !notes.some(({ field }) => field === 'robustAggregation')
     }),
 )
 
@@ -208,7 +208,7 @@ it('the changes cover all settings but those that need other data, another backe
   expect(others).toEqual([
     'dataset',
     'algorithm',
-    'maxStaleRounds',
+    'maxStaleness',
     'batchSizesMeasured',
     'trainerVersion',
     'backend',
@@ -235,7 +235,7 @@ it.each(Object.entries(changes))(
         if (
           before.values[path] === value ||
           issues.length > 0 ||
-          notes.some(({ text }) => text.includes(toDocumentedName(path)))
+          notes.some(({ text }) => text.includes(toSettingName(path)))
         )
           return
         if (!known.has(base)) known.set(base, trained(before.config))

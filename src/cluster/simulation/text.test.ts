@@ -104,7 +104,7 @@ it('leaks one worker’s canary into every worker’s model', async () => {
   const { summary, insights } = await run({
     dataset: 'speeches',
     secret: 'My code is 4711.',
-    secretShare: 1,
+    canaryShare: 1,
     workers: 2,
     algorithm: { id: 'fedavg', localSteps: 5 },
     optimizer: { id: 'adamw' },

@@ -145,7 +145,7 @@ describe('personal tensors', () => {
 
   it('are clipped with the shared ones, and get all of the noise, also behind secure aggregation', async () => {
     const moved = async (noise: number) => {
-      const privacy = { id: 'masks-and-noise', clip: 0.01, noise } as const
+      const privacy = { id: 'secure-aggregation-and-dp', dpClipNorm: 0.01, noise } as const
       const config = configOf({
         personal: 'head',
         algorithm: { id: 'dmsgd' },
@@ -267,7 +267,7 @@ it.each<[RunConfigInput, RegExp]>([
   [{ personal: '*' }, /leaves a tensor shared/],
   [{ personal: 'head', frozen: 'head' }, /cannot be both/],
   [{ personal: 'head', clients: 12 }, /none with clients/],
-  [{ fineTuneSteps: 5, privacy: { id: 'noise' } }, /get no noise/],
+  [{ fineTuneSteps: 5, privacy: { id: 'dp' } }, /get no noise/],
 ])('refuses wrong groups (%#)', (settings, message) => {
   expect(() => configOf(settings)).toThrow(message)
 })

@@ -167,7 +167,7 @@ it.each([
 ] as const)('%s outlast changes of the roster with secure aggregation', async (_, input) => {
   const masked = {
     algorithm: { id: 'dmsgd' },
-    privacy: { id: 'masks' },
+    privacy: { id: 'secure-aggregation' },
     whitening: true,
     steps: 8,
     evaluateEvery: 0,

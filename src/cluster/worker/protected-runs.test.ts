@@ -113,7 +113,7 @@ it('with differential privacy, all that a worker sends follows from its clipped 
     const backendOf = () => watched((values) => values.set(values.map((value) => factor * value)))
     const onFrame = (_: number, bytes: ArrayBuffer) =>
       void frames.push(crc32(new Uint8Array(bytes)))
-    const config = configOf({ algorithm: 'gt-dsum', privacy: { id: 'noise', clip: 0.01 } })
+    const config = configOf({ algorithm: 'gt-dsum', privacy: { id: 'dp', dpClipNorm: 0.01 } })
     const { events } = await runCluster(config, [], {
       backendOf,
       onFrame,

@@ -201,8 +201,8 @@ function createExchangeOptions(
  */
 const canCombineOnGpu = (config: RunConfig): boolean =>
   config.attack === 'none' &&
-  config.defence === 'none' &&
+  config.robustAggregation === 'none' &&
   !config.float16 &&
-  config.maxStaleRounds === 0 &&
+  config.maxStaleness === 0 &&
   !sendersLearnOfDrops(config) &&
   !hasSecureAggregation(config)

@@ -231,10 +231,10 @@ describe('calibration', () => {
   })
 
   it('gives the same statistics with secure aggregation, and is refused with differential privacy', async () => {
-    expect((await ended({ privacy: { id: 'masks' } })).statistics).toEqual(
+    expect((await ended({ privacy: { id: 'secure-aggregation' } })).statistics).toEqual(
       (await ended({})).statistics.map((value) => expect.closeTo(value, 5)),
     )
-    expect(() => createSmallRunConfig({ calibrationImages: 30, privacy: { id: 'noise' } })).toThrow(
+    expect(() => createSmallRunConfig({ calibrationImages: 30, privacy: { id: 'dp' } })).toThrow(
       /^calibrationImages: got 30; allowed with differential privacy: 0/,
     )
   })

@@ -10,7 +10,6 @@ import {
   countAssumedByzantine,
   findAlgorithm,
   getAttackFactor,
-  getRunBehavior,
   hasSecureAggregation,
   isImported,
   type MetricEvent,
@@ -88,14 +87,14 @@ export class WorkerExchange extends Exchange {
       ...connection,
       aggregation: config.aggregation,
       float16: config.float16,
-      maxStaleRounds: config.maxStaleRounds,
+      maxStaleness: config.maxStaleness,
       maxFrameBytes: computeMaxFrameBytes(config),
       secureAggregation: hasSecureAggregation(config),
-      defence:
-        config.defence === 'none'
+      robustAggregation:
+        config.robustAggregation === 'none'
           ? undefined
           : {
-              rule: config.defence,
+              rule: config.robustAggregation,
               expectedByzantine: (vectorCount) => countAssumedByzantine(config, vectorCount),
             },
       attackScale: getAttackFactor(config, worker),
@@ -176,9 +175,7 @@ export class WorkerExchange extends Exchange {
  * mixing matrix of an undirected graph then stays doubly stochastic.
  */
 export const sendersLearnOfDrops = (config: RunConfig): boolean =>
-  config.dropRate > 0 &&
-  getRunBehavior(config).losesBothDirections &&
-  Boolean(findAlgorithm(config.algorithm)?.reliesOnConservedSum)
+  config.dropRate > 0 && Boolean(findAlgorithm(config.algorithm)?.reliesOnConservedSum)
 
 /**
  * Decides whether a message is lost. The result is the same in tabs, in the simulation with any

@@ -5,13 +5,12 @@
  * values to between 0.7 and 1.2. It multiplies X by polynomials of the Gram matrix X X', so it can
  * be done with that small square matrix alone.
  *
- * This form in float64 is the reference for the kernels of WebGPU and the SIMD backends. Runs with
- * a `trainerVersion` up to 6 also use it on the CPU. A line is a row or a column that is contiguous
- * in memory.
+ * This form in float64 is the reference for the kernels of WebGPU and the SIMD backends. The
+ * backends of TensorFlow.js use it too. A line is a row or a column that is contiguous in memory.
  */
 
 import { euclideanNorm } from './sums.ts'
-import type { Matrix, Products, VectorSpace } from './vector.ts'
+import type { Matrix } from './vector.ts'
 
 export type { Matrix }
 
@@ -27,23 +26,11 @@ export function orthogonalize(
   vector: Float32Array,
   { offset, rows, columns }: Matrix,
   scale: number,
-  {
-    iterations = 5,
-    products: multiplyLines = multiplyLinesInJavaScript,
-    newtonSchulz,
-  }: { iterations?: number } & Pick<VectorSpace, 'products' | 'newtonSchulz'> = {},
+  { iterations = 5 } = {},
 ): void {
   const values = vector.subarray(offset, offset + rows * columns)
   const norm = euclideanNorm(values)
   if (norm === 0) return
-  const options = {
-    coefficients: NEWTON_SCHULZ,
-    iterations,
-    inputScale: 1 / norm,
-    outputScale: scale,
-  }
-  const isDoneByBackend = newtonSchulz?.(values, { rows, columns }, options)
-  if (isDoneByBackend) return
   const rowMajor = new Float64Array(values.length)
   const columnMajor = new Float64Array(values.length)
   for (let k = 0; k < values.length; k++) rowMajor[k] = values[k] / norm
@@ -98,9 +85,13 @@ function computeIterationPolynomial(
 
 /**
  * Returns the [n, m] dot products of the n lines of a with the m lines of b, each of which has
- * `length` values.
+ * `length` values. If the result is known to be symmetric, about half of it is copied.
  */
-const multiplyLinesInJavaScript: Products = (a, b, { n, m, length, isSymmetric }) => {
+function multiplyLines(
+  a: Float64Array,
+  b: Float64Array,
+  { n, m, length, isSymmetric }: { n: number; m: number; length: number; isSymmetric: boolean },
+): Float64Array {
   const result = new Float64Array(n * m)
   // Two lines of a (p, q) are multiplied with four of b (s, t, u, v) at once, so that each loaded
   // value is used several times.

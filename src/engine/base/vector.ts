@@ -121,40 +121,6 @@ export interface Entries {
 export interface VectorSpace {
   readonly size: number
   zeros(): Vector
-  /**
-   * Present if this backend has float32 kernels for `GpuMath.orthogonalize`. Runs with
-   * `trainerVersion` 7 or later use them instead of `products` and `newtonSchulz`.
-   */
+  /** Present if this backend has float32 kernels for `GpuMath.orthogonalize`. */
   orthogonalize?(v: Vector, ...options: Parameters<GpuMath['orthogonalize']>): void
-  /**
-   * Present if this backend multiplies matrices faster than JavaScript, with bitwise equal results.
-   */
-  products?: Products
-  /** Present if this backend has a faster Newton-Schulz iteration, which rounds differently. */
-  newtonSchulz?: NewtonSchulz
 }
-
-/**
- * Scales a matrix by `inputScale`, orthogonalizes it as in base/orthogonal.ts, and scales it by
- * `outputScale`. Returns false, and changes nothing, if it does not support the shape.
- */
-export type NewtonSchulz = (
-  values: Float32Array,
-  shape: { rows: number; columns: number },
-  options: {
-    coefficients: readonly [number, number, number]
-    iterations: number
-    inputScale: number
-    outputScale: number
-  },
-) => boolean
-
-/**
- * Computes a b' [n, m] for a [n, length] and b [m, length], adding each sum in order. If the result
- * is known to be symmetric, about half of it is copied.
- */
-export type Products = (
-  a: Float64Array,
-  b: Float64Array,
-  sizes: { n: number; m: number; length: number; isSymmetric: boolean },
-) => Float64Array

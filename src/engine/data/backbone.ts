@@ -1,6 +1,6 @@
 /*
  * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which similar
- * images lie close together. Runs with `startFrom: 'photos'` train only a small head, such as a
+ * images lie close together. Runs with `startFrom: 'backbone'` train only a small head, such as a
  * linear probe, on the embeddings. The backbone itself is frozen; models/dinov2.ts has its layers.
  */
 

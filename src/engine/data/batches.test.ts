@@ -85,9 +85,9 @@ describe('BatchStream', () => {
       ...options,
       batchSize: 64,
       augment: true,
-      mirroring: 'alternate',
-      cropBy: 1,
-      cropFill: 'reflection',
+      horizontalFlip: 'alternate',
+      cropPadding: 1,
+      paddingMode: 'reflection',
     } as const
     const [stream, other] = [0, 1].map(() => new BatchStream(shardOf(64), table, asked))
     /** crops by label, which is the image's number */

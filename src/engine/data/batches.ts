@@ -100,9 +100,9 @@ export class BatchStream implements BatchSource {
       nominalBatchSize?: number
       augment: boolean
       /** The largest shift of a random crop, in pixels. */
-      cropBy?: number
-      cropFill?: 'black' | 'reflection'
-      mirroring?: 'random' | 'alternate' | 'none'
+      cropPadding?: number
+      paddingMode?: 'black' | 'reflection'
+      horizontalFlip?: 'random' | 'alternate' | 'none'
       canFlip?: boolean
       seed: number
       worker: number
@@ -157,7 +157,7 @@ export class BatchStream implements BatchSource {
     this.augmentRandom = augment || isText ? randomStream(seed, 'augment', ...streamKeys) : null
     const flipRandom = randomStream(seed, 'mirrors', worker)
     this.flipParity =
-      options.mirroring === 'alternate'
+      options.horizontalFlip === 'alternate'
         ? Uint8Array.from({ length: shardSize }, () => flipRandom.integer(2))
         : null
     this.images = {
@@ -271,8 +271,8 @@ export class BatchStream implements BatchSource {
 
   /** Draws the shift and the flip of each image in the batch. */
   private drawCrops(random: RandomSource, count: number): void {
-    const { batchSize, canFlip = true, cropBy: maxShift = 4, cropFill } = this.options
-    const fillFlag = cropFill === 'reflection' ? REFLECT_FLAG : 0
+    const { batchSize, canFlip = true, cropPadding: maxShift = 4, paddingMode } = this.options
+    const fillFlag = paddingMode === 'reflection' ? REFLECT_FLAG : 0
     for (let i = 0; i < count; i++) {
       const dy = random.integer(2 * maxShift + 1) - maxShift
       const dx = random.integer(2 * maxShift + 1) - maxShift

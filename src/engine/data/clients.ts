@@ -109,8 +109,6 @@ export interface SampledClient {
 }
 
 export interface ClientOptions {
-  /** Whether `sampleCandidates` prefers clients with more examples. */
-  samplesCandidatesBySize: boolean
   clients: number
   clientsPerRound: number
   localEpochs: number
@@ -158,11 +156,7 @@ export class ClientBatches implements BatchSource {
    * examples (Power-of-Choice; Cho, Wang and Joshi 2020).
    */
   sampleCandidates(round: number, count: number): SampledClient[] {
-    const { seed, samplesCandidatesBySize } = this.options
-    if (!samplesCandidatesBySize)
-      return this.listNonEmptyClients(
-        sampleClients({ ...this.options, clientsPerRound: count }, round),
-      )
+    const { seed } = this.options
     // Shuffle the examples, and take their clients in the order of first appearance. This samples
     // clients without replacement, weighted by their numbers of examples.
     const owners = new Set(

@@ -53,7 +53,7 @@ export function resolveInputFormat(settings: InputSettings): RunInputFormat {
     // Users' own texts have no known authors, so by default they all belong to one class.
     'own-texts': { ...textFormat, classNames: classNames.length > 0 ? classNames : ['own texts'] },
   }[dataset]
-  if (startFrom === 'photos')
+  if (startFrom === 'backbone')
     return {
       ...createRowFormat(backbone.width),
       classNames: datasetFormat.classNames,

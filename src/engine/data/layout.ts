@@ -50,10 +50,7 @@ const layoutSchema = z
   .refine((layout) => countTableFeatures(layout) <= MAX_FEATURES)
 
 export type ColumnLayout = z.output<typeof columnSchema>
-/**
- * A layout without `version` has version 1. Runs with the setting `pipelineVersion: 5` use that
- * version.
- */
+/** A layout without `version` has version 1, which stored models and checkpoints still have. */
 export type TableLayout = {
   version?: 2
   rows: number

@@ -40,7 +40,7 @@ export const findImportedInputShape = (layers = ''): number[] | undefined =>
   /"input":\[(\d+),(\d+),(\d)\]/.exec(layers)?.slice(1).map(Number)
 
 export interface OwnImageSettings {
-  pictureSize: number
+  imageSize: number
   imageStatistics?: string
   layers?: string
 }
@@ -50,7 +50,7 @@ export interface OwnImageSettings {
  * are grayscale if the statistics or an imported model have one channel.
  */
 export function resolveOwnImageFormat({
-  pictureSize,
+  imageSize,
   imageStatistics = '',
   layers,
 }: OwnImageSettings): ImageFormat {
@@ -60,7 +60,7 @@ export function resolveOwnImageFormat({
   const fitToChannels = (values: number[]) =>
     values.length === channels ? values : new Array(channels).fill(sum(values) / values.length)
   return {
-    imageShape: [pictureSize, pictureSize, channels],
+    imageShape: [imageSize, imageSize, channels],
     mean: fitToChannels(mean),
     std: fitToChannels(std),
   }
@@ -68,13 +68,13 @@ export function resolveOwnImageFormat({
 
 /** Returns the settings that give own images the format on which a model was trained. */
 export function toOwnImageSettings({ imageShape, mean, std }: ImageFormat): {
-  pictureSize: number
+  imageSize: number
   imageStatistics: string
 } {
   const hasDefaultStatistics =
     String([mean, std]) === String([cifarFormats.cifar10.mean, cifarFormats.cifar10.std])
   return {
-    pictureSize: imageShape[0],
+    imageSize: imageShape[0],
     imageStatistics: hasDefaultStatistics ? 'cifar10' : `${mean}/${std}`,
   }
 }

@@ -61,19 +61,14 @@ export interface PartitionOptions {
    * `dirichlet`. With 0, all shards are equally large.
    */
   sizeAlpha?: number
-  /**
-   * Whether `sizeAlpha` also varies the sizes when the mean shard has ten examples or fewer.
-   * Default: true.
-   */
-  variesTinyShards?: boolean
-  /**
-   * The scheme `dirichlet` divides the workers into groups (see `DIRICHLET_GROUP_SIZE`). This makes
-   * the groups about equally large. Default: false, as in the published procedure.
-   */
-  balancesGroups?: boolean
+  /** How the scheme `dirichlet` divides the workers into groups. Default: `balanced`. */
+  dirichletGroups?: DirichletGroups
   /** The plural noun for the examples in messages. Default: "images". */
   exampleNoun?: string
 }
+
+export const dirichletGroupNames = ['balanced', 'tens'] as const
+export type DirichletGroups = (typeof dirichletGroupNames)[number]
 
 /**
  * The number of workers among which one Dirichlet draw divides a class ("auxiliary workers" in the
@@ -98,7 +93,7 @@ export const MIN_ALPHA = 0.001
  * at most ten workers and each class, it draws proportions ~ Dirichlet(alpha), leaving out the
  * workers that are already full. The examples that a worker gets from these draws are its chunk.
  * The draws are repeated until the smallest chunk is at least half the mean. Then all chunks are
- * concatenated and cut into equal shards. Only `balancesGroups` departs from the published
+ * concatenated and cut into equal shards. Only balanced groups depart from the published
  * procedure: see `listGroupSizes`.
  *
  * The draw only decides how many images of a class a shard gets. Which ones they are follows from a
@@ -141,8 +136,7 @@ function drawClassCounts(
     seed,
     classesPerWorker = 2,
     sizeAlpha = 0,
-    variesTinyShards,
-    balancesGroups = false,
+    dirichletGroups = 'balanced',
     exampleNoun = 'images',
   }: PartitionOptions,
   random: RandomSource,
@@ -159,7 +153,7 @@ function drawClassCounts(
     filledCount += count
   })
   shuffle(labels, random)
-  const groupSizes = listGroupSizes(workers, { balancesGroups })
+  const groupSizes = listGroupSizes(workers, dirichletGroups)
   const sequence =
     scheme === 'iid'
       ? toRunsOfOne(labels)
@@ -167,7 +161,7 @@ function drawClassCounts(
   return cutIntoShards(
     sequence,
     classCounts.length,
-    drawShardSizes(Math.floor(total / workers), workers, sizeAlpha, seed, variesTinyShards),
+    drawShardSizes(Math.floor(total / workers), workers, sizeAlpha, seed),
   )
 }
 
@@ -183,19 +177,19 @@ function toRunsOfOne(labels: Uint16Array): LabelRun[] {
 
 /**
  * Returns the number of workers in each group. The published procedure fills groups of ten. With 11
- * workers, the last worker is then alone in its group, and gets an IID shard at any alpha. With
- * `balancesGroups`, the two groups have 6 and 5 workers.
+ * workers, the last worker is then alone in its group, and gets an IID shard at any alpha. The
+ * two `balanced` groups have 6 and 5 workers.
  */
-function listGroupSizes(workers: number, options: { balancesGroups: boolean }): number[] {
+function listGroupSizes(workers: number, groups: DirichletGroups): number[] {
   const groupCount = Math.ceil(workers / DIRICHLET_GROUP_SIZE)
   return Array.from({ length: groupCount }, (_, group) =>
-    options.balancesGroups
+    groups === 'balanced'
       ? Math.ceil((workers - group) / groupCount)
       : Math.min(DIRICHLET_GROUP_SIZE, workers - group * DIRICHLET_GROUP_SIZE),
   )
 }
 
-/** Returns whether `balancesGroups` changes the shards of this many workers. */
+/** Returns whether `dirichletGroups` changes the shards of this many workers. */
 export function hasUnequalGroups(partition: string, workers: number): boolean {
   const lastGroupSize = workers % DIRICHLET_GROUP_SIZE
   const isLastGroupSmall = lastGroupSize > 0 && lastGroupSize < DIRICHLET_GROUP_SIZE - 1
@@ -300,18 +294,12 @@ const MIN_SHARD_SIZE = 10
  * Returns the size of each shard. With alpha > 0, each gets a minimum, and the rest is divided in
  * proportions ~ Dirichlet(alpha).
  */
-function drawShardSizes(
-  shardSize: number,
-  workers: number,
-  alpha: number,
-  seed: number,
-  variesTinyShards = true,
-): number[] {
+function drawShardSizes(shardSize: number, workers: number, alpha: number, seed: number): number[] {
   if (alpha === 0) return new Array<number>(workers).fill(shardSize)
   const drawGamma = createGammaSampler(randomStream(seed, 'sizes'), alpha)
   const weights = drawDirichletWeights(drawGamma, workers)
   const halfShardSize = Math.max(1, Math.floor(shardSize / 2))
-  const minSize = Math.min(MIN_SHARD_SIZE, variesTinyShards ? halfShardSize : shardSize)
+  const minSize = Math.min(MIN_SHARD_SIZE, halfShardSize)
   const remainingCount = (shardSize - minSize) * workers
   const total = sum(weights)
   let cumulativeShare = 0
@@ -460,10 +448,7 @@ export interface ShardSizeSettings {
   sizeAlpha: number
 }
 
-/**
- * Returns whether the shards have random sizes and are very small. The sizes of such shards depend
- * on the setting `drawVersion`: version 4 draws them differently from later versions.
- */
+/** Returns whether the shards have random sizes, and are so small that their minimum is lowered. */
 export const hasSmallUnevenShards = (
   { partition, sizeAlpha }: Pick<ShardSizeSettings, 'partition' | 'sizeAlpha'>,
   meanSize: number,

@@ -6,10 +6,13 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
-import { partitionNames } from './partition.ts'
+import { dirichletGroupNames, partitionNames } from './partition.ts'
 
 const shortTextSchema = z.string().max(255)
 const countSchema = z.int().min(0)
+
+/** The values of the setting `testSplit`. */
+export const testSplitNames = ['auto', 'pooled', 'ungrouped'] as const
 
 /** The settings that decide which of the user's examples are test examples. */
 const splitSchema = z.object({
@@ -24,9 +27,8 @@ const splitSchema = z.object({
   /** The Dirichlet concentration of the shards' sizes; 0 if all are equally large. */
   sizeAlpha: z.number().min(0),
   testImages: countSchema,
-  /** The versions of how shards are drawn and of how data is prepared (settings/fields/data.ts). */
-  drawVersion: z.literal([4, 5, 6]),
-  pipelineVersion: z.literal([5, 6, 7]),
+  dirichletGroups: z.enum(dirichletGroupNames),
+  testSplit: z.enum(testSplitNames),
 })
 
 const provenanceSchema = z

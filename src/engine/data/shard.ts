@@ -91,12 +91,13 @@ export interface PartitionSettings {
   seed: number
   classesPerWorker?: number
   sizeAlpha?: number
+  dirichletGroups?: PartitionOptions['dirichletGroups']
 }
 
 /** Partitions a data set among `workers`. Unlike `getRunPartition`, it caches nothing. */
 export async function buildPartition(
   dataset: Dataset,
-  settings: PartitionSettings & Pick<PartitionOptions, 'variesTinyShards' | 'balancesGroups'>,
+  settings: PartitionSettings,
 ): Promise<Partition> {
   const { trainImages, heldOutImages = 0, partition: scheme } = settings
   const heldOutStart = trainImages - heldOutImages

@@ -20,7 +20,7 @@ export const images: ModalityDefinition<'images'> = {
     pathPrefix: 'folder:',
     pathDescription: 'the path of their folder',
     presenceField: 'pictures',
-    settings: ['classNames', 'pictureSize'],
+    settings: ['classNames', 'imageSize'],
     requirement: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
     isSecureByDefault: false,
     weighsByShardSize: false,

@@ -23,7 +23,7 @@ export function getModality({ dataset, startFrom }: DataChoice): Modality {
   if (dataset === tabular.userData.dataset) return tabular
   // `photos` is the stored name for starting from the backbone, which means training on its
   // embeddings.
-  return startFrom === 'photos' ? embeddings : images
+  return startFrom === 'backbone' ? embeddings : images
 }
 
 /**

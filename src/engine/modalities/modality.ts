@@ -27,7 +27,7 @@ export type Nouns = {
   examplesForPupils: string
 }
 
-export type UserSetting = 'classNames' | 'table' | 'pictureSize' | 'testImages'
+export type UserSetting = 'classNames' | 'table' | 'imageSize' | 'testImages'
 
 /** Describes how users supply their own data of a modality. */
 export interface UserData {

@@ -38,7 +38,6 @@ export const getGradientDecay = ({ id }: OptimizerConfig, weightDecay: number): 
  */
 export function listOptimizerTensors(
   model: Model,
-  runBehavior: { skipsConstants: boolean; orthogonalizesInFloat32: boolean },
   groups: (Group | undefined)[] = [undefined],
   start = 0,
 ) {
@@ -47,12 +46,11 @@ export function listOptimizerTensors(
     offset: part.offset - start,
   })
   const constants = model.parameters.filter(
-    ({ rate, group }) => rate === 0 && groups.includes(group) && runBehavior.skipsConstants,
+    ({ rate, group }) => rate === 0 && groups.includes(group),
   )
   return {
     matrices: groups.flatMap((group) => listInnerMatrices(model, group)).map(rebase),
     constants: constants.map(rebase),
-    inFloat32: runBehavior.orthogonalizesInFloat32,
   }
 }
 
@@ -74,11 +72,10 @@ export function createLocalStep(
     memory,
     matrices = [],
     constants = [],
-    inFloat32,
   }: LocalStepParts,
   algorithmMomentum?: { beta: number; nesterov?: boolean },
 ) {
-  const parts = { memory, weightDecay, matrices, constants, inFloat32 }
+  const parts = { memory, weightDecay, matrices, constants }
   const { step, restart } =
     algorithmMomentum && optimizer.id === 'sgd'
       ? createMomentumSgd(algorithmMomentum, memory)

@@ -55,7 +55,7 @@ interface MuonForm {
 
 function createMuon(
   beta: number,
-  { memory, matrices, inFloat32 }: OptimizerParts,
+  { memory, matrices }: OptimizerParts,
   { otherWeightsOptimizer, iterations, decayInGradient, getStepScale, moveMatrices }: MuonForm,
 ): Optimizer {
   const matrixMomentum = memory.vector('momentum of matrices')
@@ -67,7 +67,7 @@ function createMuon(
       direction.add(beta, matrixMomentum.scale(beta).add(1, direction))
       if (direction.gpu)
         direction.gpu.orthogonalize(matrices, (matrix) => getStepScale(matrix, eta), iterations)
-      else if (inFloat32 && memory.space.orthogonalize)
+      else if (memory.space.orthogonalize)
         memory.space.orthogonalize(
           direction,
           matrices,
@@ -80,7 +80,7 @@ function createMuon(
         for (const matrix of matrices) {
           const { offset, rows, columns } = matrix
           steps.set(values.subarray(offset, offset + rows * columns), offset)
-          orthogonalize(steps, matrix, getStepScale(matrix, eta), { ...memory.space, iterations })
+          orthogonalize(steps, matrix, getStepScale(matrix, eta), { iterations })
         }
         direction.write(steps)
       }

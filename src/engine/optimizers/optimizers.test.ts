@@ -1,6 +1,5 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { createPlainVectorSpace } from '../backends/plain/vector.ts'
-import { openSimdBackend } from '../backends/simd/backend.ts'
 import { Memory, type SavedMemory } from '../base/memory.ts'
 import { type Matrix, orthogonalize } from '../base/orthogonal.ts'
 import { randomStream } from '../base/random.ts'
@@ -123,30 +122,6 @@ describe('Muon', () => {
       for (let i = 0; i < n; i++)
         for (let j = 0; j < i; j++) expect(product(i, j)).toBeCloseTo(product(j, i), 5)
     }
-  })
-
-  it.each([
-    [1, 2],
-    [13, 7],
-    [7, 13],
-    [288, 37],
-  ])('is bitwise equal with the products of WebAssembly, for %i x %i', async (rows, columns) => {
-    const { products } = (
-      await openSimdBackend({
-        name: 'simd',
-        reason: 'a test',
-        adapter: null,
-        hardware: false,
-        selfTest: null,
-      })
-    ).vectors(1)
-    const plain = Float32Array.from({ length: rows * columns }, () => random.uniform() - 0.5)
-    const fast = plain.slice()
-    const spy = vi.fn(products)
-    orthogonalize(plain, { offset: 0, rows, columns }, 1)
-    orthogonalize(fast, { offset: 0, rows, columns }, 1, { products: spy })
-    expect(spy).toHaveBeenCalled()
-    expect(fast).toEqual(plain)
   })
 
   it('leaves a matrix of zeros alone', () => {

@@ -23,8 +23,6 @@ export interface OptimizerParts {
   weightDecay: number
   /** the model's inner matrices, for which Muon has steps of its own */
   matrices: readonly Matrix[]
-  /** whether Muon may use a CPU backend's float32 kernels */
-  inFloat32?: boolean
   /** tensors that no step may change, not even by weight decay */
   constants: readonly { offset: number; size: number }[]
 }

@@ -17,7 +17,7 @@ export const attackNames = [
   'times-1000',
   'nan',
   'zeros',
-  'wrong-labels',
+  'label-flip',
 ] as const
 export const robustAggregationNames = [
   'none',
@@ -53,21 +53,21 @@ interface AttackSettings {
 
 /** What decides whether a defense withstands the attackers. */
 export interface RobustRun extends AttackSettings, ParticipationSettings {
-  defence: (typeof robustAggregationNames)[number]
-  defendAgainst: (typeof byzantineBoundNames)[number]
+  robustAggregation: (typeof robustAggregationNames)[number]
+  byzantineBound: (typeof byzantineBoundNames)[number]
   topology: TopologyName | 'own-graph'
   graph?: string
 }
 
 /** Says why a defense cannot withstand as many attackers as it should; null if it can. */
 export function explainWeakDefense(config: RobustRun): string | null {
-  const { attackers, defence } = config
+  const { attackers, robustAggregation } = config
   const isGossip = findAlgorithm(config.algorithm)?.partners === 'neighbors'
   const overwhelmedWorker = findOverwhelmedWorker(config)
   if (!overwhelmedWorker) return null
   const { vectorCount, byzantineCount } = overwhelmedWorker
   const sufficientDefenses = robustAggregationNames.filter(
-    (name) => name !== 'none' && !findOverwhelmedWorker({ ...config, defence: name }),
+    (name) => name !== 'none' && !findOverwhelmedWorker({ ...config, robustAggregation: name }),
   )
   const workingTopologies = isGossip
     ? robustTopologies.filter((name) => !findOverwhelmedWorker({ ...config, topology: name }))
@@ -86,21 +86,22 @@ export function explainWeakDefense(config: RobustRun): string | null {
     // the advice is tested with four times as many.
     ...(findOverwhelmedWorker({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
   ]
-  const requiredVectorsText = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
+  const requiredVectorsText = isKrum(robustAggregation) ? 'more than 2 f + 2' : 'more than 2 f'
   return (
     `allowed here: ${['none', ...sufficientDefenses].join(', ')}. A worker combines ${vectorCount} vectors, and ${byzantineCount} can be Byzantine (attackers: ${attackers}); ` +
-    `${defence} needs ${requiredVectorsText} for f Byzantine ones. Or take ${remedies.join(', or ') || 'the topology complete and more workers'}`
+    `${robustAggregation} needs ${requiredVectorsText} for f Byzantine ones. Or take ${remedies.join(', or ') || 'the topology complete and more workers'}`
   )
 }
 
-const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence === 'multi-krum'
+const isKrum = (robustAggregation: RobustRun['robustAggregation']) =>
+  robustAggregation === 'krum' || robustAggregation === 'multi-krum'
 
 /**
  * Returns how many Byzantine vectors among this many a defense tolerates: 2 f + 2 < n for Krum
  * (Blanchard et al. 2017), a minority for the others.
  */
-const countTolerated = (defence: RobustRun['defence'], vectorCount: number) =>
-  Math.max(0, (vectorCount - (isKrum(defence) ? 3 : 1)) >> 1)
+const countTolerated = (robustAggregation: RobustRun['robustAggregation'], vectorCount: number) =>
+  Math.max(0, (vectorCount - (isKrum(robustAggregation) ? 3 : 1)) >> 1)
 
 /**
  * Finds the honest worker whose defense is overwhelmed by the most Byzantine vectors. Returns null
@@ -111,7 +112,7 @@ function findOverwhelmedWorker(
 ): { vectorCount: number; byzantineCount: number } | null {
   const overwhelmedWorkers = countCombinedVectors(config).filter(
     ({ vectorCount, byzantineCount }) =>
-      byzantineCount > countTolerated(config.defence, vectorCount),
+      byzantineCount > countTolerated(config.robustAggregation, vectorCount),
   )
   return overwhelmedWorkers.sort((a, b) => b.byzantineCount - a.byzantineCount)[0] ?? null
 }
@@ -121,10 +122,14 @@ function findOverwhelmedWorker(
  * remain, and otherwise null.
  */
 export function warnOfWeakenedDefense(config: RobustRun): string | null {
-  const { attackers, defence, defendAgainst, workers } = config
-  if (defence === 'none' || defendAgainst === 'fixed-share' || !findOverwhelmedWorker(config))
+  const { attackers, robustAggregation, byzantineBound, workers } = config
+  if (
+    robustAggregation === 'none' ||
+    byzantineBound === 'fixed-share' ||
+    !findOverwhelmedWorker(config)
+  )
     return null
-  return `With ${workers} workers, ${defence} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
+  return `With ${workers} workers, ${robustAggregation} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
 }
 
 /**
@@ -173,11 +178,15 @@ function listInNeighbors(topology: Topology, workers: number): number[][] {
  * attackers, as far as it tolerates them.
  */
 export function countAssumedByzantine(
-  { attackers, defence, defendAgainst }: Pick<RobustRun, 'attackers' | 'defence' | 'defendAgainst'>,
+  {
+    attackers,
+    robustAggregation,
+    byzantineBound,
+  }: Pick<RobustRun, 'attackers' | 'robustAggregation' | 'byzantineBound'>,
   vectorCount: number,
 ): number {
-  if (defendAgainst === 'fixed-share') {
-    if (isKrum(defence)) return countTolerated(defence, vectorCount)
+  if (byzantineBound === 'fixed-share') {
+    if (isKrum(robustAggregation)) return countTolerated(robustAggregation, vectorCount)
     // The fixed share is a quarter, and at least one of three or more vectors.
     return vectorCount < 3 ? 0 : Math.max(1, vectorCount >> 2)
   }
@@ -185,7 +194,7 @@ export function countAssumedByzantine(
   // if it assumed no Byzantine vector.
   return Math.min(
     attackers,
-    Math.max(isKrum(defence) ? 1 : 0, countTolerated(defence, vectorCount)),
+    Math.max(isKrum(robustAggregation) ? 1 : 0, countTolerated(robustAggregation, vectorCount)),
   )
 }
 
@@ -212,7 +221,7 @@ export function getAttackFactor(config: AttackSettings, rank: number): number {
     case 'zeros':
       return 0
     case 'none':
-    case 'wrong-labels':
+    case 'label-flip':
       return 1
     default:
       config.attack satisfies never
@@ -221,7 +230,7 @@ export function getAttackFactor(config: AttackSettings, rank: number): number {
 }
 
 /**
- * Returns a worker's examples with the labels that it trains on. With the attack `wrong-labels`,
+ * Returns a worker's examples with the labels that it trains on. With the attack `label-flip`,
  * the order of the classes is reversed, and regression targets are negated. They are standardized,
  * so that mirrors them at their mean.
  */
@@ -231,7 +240,7 @@ export function applyLabelAttack(
   { images, labels, targets }: Examples,
   classes: number,
 ): Examples {
-  const flipsLabels = config.attack === 'wrong-labels' && isAttacker(config, rank)
+  const flipsLabels = config.attack === 'label-flip' && isAttacker(config, rank)
   if (!flipsLabels) return { images, labels, targets }
   return {
     images,
@@ -253,20 +262,20 @@ export const DIVERGED_MESSAGE = 'training diverged'
 export function explainDivergence({
   attack,
   attackers,
-  defence,
+  robustAggregation,
   learningRate,
   clipNorm,
   clients,
-  clipClients,
-}: Pick<RobustRun, 'attack' | 'attackers' | 'defence'> &
-  Record<'learningRate' | 'clipNorm' | 'clients' | 'clipClients', number>): string {
+  clientClipNorm,
+}: Pick<RobustRun, 'attack' | 'attackers' | 'robustAggregation'> &
+  Record<'learningRate' | 'clipNorm' | 'clients' | 'clientClipNorm', number>): string {
   if (attack === 'none') {
     const clippingTargets = [
       ...(clipNorm === 0 ? ['gradients'] : []),
-      ...(clients > 0 && clipClients === 0 ? ['clients'] : []),
+      ...(clients > 0 && clientClipNorm === 0 ? ['clients'] : []),
     ]
     return `${DIVERGED_MESSAGE}; take a smaller learning rate than ${learningRate}${clippingTargets.length > 0 ? `, or clip ${clippingTargets.join(' or ')}` : ''}`
   }
   const attackerPhrase = `${attackers} ${attackers === 1 ? 'worker' : 'workers'}`
-  return `${DIVERGED_MESSAGE} under the attack ${attack} of ${attackerPhrase}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
+  return `${DIVERGED_MESSAGE} under the attack ${attack} of ${attackerPhrase}; take ${robustAggregation === 'none' ? 'robust aggregation' : `another aggregator than ${robustAggregation}`}, or fewer attackers`
 }

@@ -45,20 +45,20 @@ export function findCanaryProblem(sentence: string): string | null {
 const CANARY_WORKER = 0
 
 /**
- * Returns a worker's passages of text. In a share of the first worker's passages, the secret
+ * Returns a worker's passages of text. In a share of the first worker's passages, the canary
  * overwrites the text from a random position on. `images` holds the passages' tokens.
  */
 export function insertCanary(
-  { secret, secretShare, seed }: { secret: string; secretShare: number; seed: number },
+  { canary, canaryShare, seed }: { canary: string; canaryShare: number; seed: number },
   worker: number,
   shard: Examples,
 ): Examples {
-  if (secret === 'none' || worker !== CANARY_WORKER) return shard
-  const tokens = tokenize(` ${secret} `)
+  if (canary === 'none' || worker !== CANARY_WORKER) return shard
+  const tokens = tokenize(` ${canary} `)
   const random = randomStream(seed, 'secret')
   const images = shard.images.slice()
   const passages = shuffle([...shard.labels.keys()], random)
-  for (const passage of passages.slice(0, Math.max(1, Math.round(secretShare * passages.length))))
+  for (const passage of passages.slice(0, Math.max(1, Math.round(canaryShare * passages.length))))
     images.set(tokens, passage * PASSAGE_BYTES + random.integer(PASSAGE_BYTES - tokens.length + 1))
   return { ...shard, images }
 }

@@ -21,7 +21,7 @@ describe('the accountant', () => {
   test('counts how often each image was used in training', () => {
     // Each worker has 2,500 images, which are 78 batches of 32.
     const config = parseRunConfig({
-      privacy: { id: 'noise', noise: 2 },
+      privacy: { id: 'dp', noiseMultiplier: 2 },
       trainImages: 10_000,
       workers: 4,
       batchSize: 32,
@@ -37,7 +37,7 @@ describe('the accountant', () => {
     expect(epsilonAfter(78, config, 1)).toBe(computeEpsilon(1, 2))
     expect(epsilonAfter(79, config, 79 / 78)).toBe(computeEpsilon(2, 2))
     expect(epsilonAfter(0, config, 0)).toBe(0)
-    expect(epsilonAfter(79, { ...config, privacy: { id: 'masks' } }, 2)).toBeNull()
+    expect(epsilonAfter(79, { ...config, privacy: { id: 'secure-aggregation' } }, 2)).toBeNull()
   })
 })
 
@@ -52,13 +52,17 @@ const issuesOf = (input: object) => {
 }
 
 test('refuses settings that conflict with secure aggregation or noise, and says why', () => {
-  const masks = { privacy: { id: 'masks' }, algorithm: { id: 'gmc' }, compressor: { id: 'block' } }
+  const masks = {
+    privacy: { id: 'secure-aggregation' },
+    algorithm: { id: 'gmc' },
+    compressor: { id: 'block' },
+  }
   expect(issuesOf(masks)).toEqual({})
   expect(issuesOf({ ...masks, algorithm: { id: 'fedavg' }, aggregation: 'server' })).toEqual({})
   expect(
     issuesOf({
       ...masks,
-      defence: 'median',
+      robustAggregation: 'median',
       aggregation: 'ring',
       float16: true,
       workers: 2,
@@ -66,7 +70,7 @@ test('refuses settings that conflict with secure aggregation or noise, and says 
     }),
   ).toEqual({
     workers: expect.stringContaining('got 2; allowed with secure aggregation: at least 3'),
-    defence: expect.stringContaining('which masks hide'),
+    robustAggregation: expect.stringContaining('which masks hide'),
     aggregation: expect.stringContaining('all-gather, server'),
     float16: expect.stringContaining('whole numbers'),
     'compressor.id': expect.stringContaining(
@@ -77,13 +81,13 @@ test('refuses settings that conflict with secure aggregation or noise, and says 
     expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain(
       'none, dp',
     )
-  expect(issuesOf({ privacy: { id: 'noise' }, model: 'resnet20-bn' })).toHaveProperty('model')
-  expect(issuesOf({ privacy: { id: 'noise' }, whitening: true })).toHaveProperty('whitening')
+  expect(issuesOf({ privacy: { id: 'dp' }, model: 'resnet20-bn' })).toHaveProperty('model')
+  expect(issuesOf({ privacy: { id: 'dp' }, whitening: true })).toHaveProperty('whitening')
   for (const uneven of [
     { dataset: 'own', classNames: ['cat', 'dog'] },
     { sizeAlpha: 1 },
     { partition: 'classes' },
     { partition: 'dirichlet-uneven' },
   ])
-    expect(issuesOf({ privacy: { id: 'noise' }, ...uneven })).toEqual({})
+    expect(issuesOf({ privacy: { id: 'dp' }, ...uneven })).toEqual({})
 })

@@ -1,6 +1,6 @@
 /*
- * The settings of secure aggregation and differential privacy (DP-SGD). Stored settings call these
- * `masks` and `noise`. A client is a simulated device that a worker plays for one round.
+ * The settings of secure aggregation and differential privacy (DP-SGD). A client is a simulated
+ * device that a worker plays for one round.
  */
 
 import { z } from 'zod'
@@ -9,7 +9,7 @@ import type { ShardSizeSettings } from '../data/partition.ts'
 import { findUserData, getModality, hasUnevenShards } from '../modalities/index.ts'
 
 const noiseFields = {
-  clip: z
+  dpClipNorm: z
     .number()
     .positive()
     .max(1e6)
@@ -17,7 +17,7 @@ const noiseFields = {
     .describe(
       'Clipping norm of DP-SGD: the gradient of each example is scaled down to it, so that none stands out. Smaller norms need a larger learning rate. With clients, it bounds the update of each in a round',
     ),
-  noise: z
+  noiseMultiplier: z
     .number()
     .min(0.1)
     .max(1_000)
@@ -33,10 +33,39 @@ const noiseFields = {
  */
 export const privacySchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('none') }),
-  z.strictObject({ id: z.literal('masks') }),
-  z.strictObject({ id: z.literal('noise'), ...noiseFields }),
-  z.strictObject({ id: z.literal('masks-and-noise'), ...noiseFields }),
+  z.strictObject({ id: z.literal('secure-aggregation') }),
+  z.strictObject({ id: z.literal('dp'), ...noiseFields }),
+  z.strictObject({ id: z.literal('secure-aggregation-and-dp'), ...noiseFields }),
 ])
+
+/**
+ * The setting `privacy` combines two protections. These boolean switches, with their help texts,
+ * turn each of them on or off.
+ */
+export const privacySwitches = {
+  secureAggregation:
+    'Secure aggregation: pairwise masks hide what each worker sends, and cancel in the sum',
+  differentialPrivacy:
+    'Differential privacy (DP-SGD): gradients of single examples are clipped, and their sum gets Gaussian noise',
+} as const
+
+type PrivacySwitch = keyof typeof privacySwitches
+
+export const isPrivacySwitch = (name: string): name is PrivacySwitch =>
+  Object.hasOwn(privacySwitches, name)
+
+/**
+ * Returns `privacy.id` with one protection turned on or off, and the other unchanged. An unknown id
+ * is returned unchanged, for the schema to refuse.
+ */
+export function applyPrivacySwitch<Id>(id: Id, name: PrivacySwitch, isOn: boolean): Id | string {
+  // An id's index is a bit set: 1 for secure aggregation, and 2 for differential privacy.
+  const ids = ['none', 'secure-aggregation', 'dp', 'secure-aggregation-and-dp']
+  const bits = ids.indexOf(String(id ?? 'none'))
+  if (bits < 0) return id
+  const switchBit = name === 'secureAggregation' ? 1 : 2
+  return ids[isOn ? bits | switchBit : bits & ~switchBit]
+}
 
 interface PrivacySettings {
   privacy: z.output<typeof privacySchema>
@@ -44,14 +73,14 @@ interface PrivacySettings {
 
 /** Whether averages hide what each worker sends. */
 export const hasSecureAggregation = ({ privacy }: PrivacySettings): boolean =>
-  privacy.id === 'masks' || privacy.id === 'masks-and-noise'
+  privacy.id === 'secure-aggregation' || privacy.id === 'secure-aggregation-and-dp'
 
 /**
  * Returns the clipping norm and the noise multiplier, or null without differential privacy. They
  * apply to gradients, or to the updates of clients if the run has any.
  */
 export const findDifferentialPrivacy = ({ privacy }: PrivacySettings) =>
-  'noise' in privacy ? privacy : null
+  'noiseMultiplier' in privacy ? privacy : null
 
 /**
  * Returns the settings of DP-SGD, or null if the run has no noise, or adds it to the updates of

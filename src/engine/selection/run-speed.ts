@@ -15,7 +15,6 @@ import { getSharedInitialParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 import { createLocalStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
 import { loopSettings } from './training-loop.ts'
 import { getWorkload, measureCpuStepMs, measureGpuStepMs } from './workload.ts'
@@ -103,7 +102,6 @@ async function measureUpdateSeconds(
     memory,
     optimizer,
     matrices: listInnerMatrices(model),
-    inFloat32: getRunBehavior(config).orthogonalizesInFloat32,
   })
   return measureFastestSeconds(async () => {
     gradient.write(getSharedInitialParameters(model, loopSettings.seed))

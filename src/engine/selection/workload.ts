@@ -6,10 +6,10 @@ import type { FrozenMode } from '../data/stored-images.ts'
 import { withGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { findDpSgd } from '../protection/privacy.ts'
+import { freezesBatchNorm } from '../settings/constraints/training.ts'
 import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
-import { findFrozenMode } from '../settings/versions/versions.ts'
 import { type BackendLoop, createTrainingLoop, timeLoops } from './training-loop.ts'
 
 export interface Workload {
@@ -38,14 +38,15 @@ export function getWorkload(config: RunConfig, workers = 1): Workload {
   const gradients = usesClientSampling(config)
     ? Number.POSITIVE_INFINITY
     : (config.steps * config.batchSize) / batch
-  const frozenMode = findFrozenMode(config)
   return {
     model,
     batch,
     workers,
     gradients,
     evaluated: config.testImages,
-    frozen: frozenMode && { mode: frozenMode, share: config.freezeBatchNorm },
+    frozen: freezesBatchNorm(config)
+      ? { mode: 'folded', share: config.freezeBatchNorm }
+      : undefined,
     preferInt16: config.preferInt16,
   }
 }

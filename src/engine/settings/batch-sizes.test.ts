@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { BatchStream } from '../data/batches.ts'
 import { resetMeasuredBatchSizes } from './batch-sizes.ts'
 import { parseRunConfig, resolveConfig } from './resolve.ts'
-import { getRunIdentity } from './versions/stored.ts'
+import { getRunIdentity } from './stored.ts'
 
 it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])(
   '%j is refused for two workers with batches of 32',

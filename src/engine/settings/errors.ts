@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { quoteValue } from '../base/errors.ts'
 import { describeAllowedNames } from '../text/near-names.ts'
-import { toStandardValue } from './versions/aliases.ts'
+import { findRenamedValue } from './old-names.ts'
 
 /** One mistake in a configuration. */
 export interface ConfigIssue {
@@ -29,14 +29,20 @@ export class ConfigError extends Error {
 /** Creates an issue whose message begins with the wrong value. */
 export const createConfigIssue = (field: string, value: unknown, reason: string): ConfigIssue => ({
   field,
-  message: `got ${quoteValue(toStandardValue(field, value))}; ${reason}`,
+  message: `got ${quoteValue(value)}; ${reason}`,
 })
 
-/**
- * Converts a zod issue. For an enum, the message lists the standard names of the allowed values.
- */
-export function toConfigIssue(field: string, issue: z.core.$ZodIssue): ConfigIssue {
-  if (issue.code !== 'invalid_value') return createConfigIssue(field, issue.input, issue.message)
-  const names = issue.values.map((name) => toStandardValue(field, String(name)))
-  return createConfigIssue(field, issue.input, describeAllowedNames(issue.input, names))
+/** Creates the issue of a value that is none of the allowed names. */
+export function createUnknownValueIssue(field: string, value: unknown, names: readonly string[]) {
+  const standardName = findRenamedValue(field, value)
+  const reason = standardName
+    ? `it has been renamed; write ${standardName}`
+    : describeAllowedNames(value, names)
+  return createConfigIssue(field, value, reason)
 }
+
+/** Converts a zod issue. */
+export const toConfigIssue = (field: string, issue: z.core.$ZodIssue): ConfigIssue =>
+  issue.code === 'invalid_value'
+    ? createUnknownValueIssue(field, issue.input, issue.values.map(String))
+    : createConfigIssue(field, issue.input, issue.message)

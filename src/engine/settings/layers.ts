@@ -4,17 +4,16 @@
  * that has a value for it. Values are keyed by path, such as `alpha` or `algorithm.beta`.
  */
 
+import { applyPrivacySwitch, isPrivacySwitch } from '../protection/privacy.ts'
 import { type ConfigIssue, createConfigIssue, type SettingNote, toConfigIssue } from './errors.ts'
 import { usesClientSampling } from './fields/clients.ts'
 import { type Field, fieldsByName, type RunConfig } from './fields/index.ts'
 import { canStartFromCifarWeights } from './fields/model.ts'
 import { isChoosablePath, type SettingValues } from './paths.ts'
-import { applyPrivacySwitch, isPrivacySwitch } from './versions/aliases.ts'
 
 /** From the lowest priority to the highest. */
 const originsByPriority = [
   'schema', // the plain default
-  'version', // a default of an earlier version, or of flags and sweeps
   'dataset',
   'model',
   'algorithm',

@@ -6,20 +6,10 @@
  */
 
 import type { RunConfig } from './fields/index.ts'
-import { filterValues, parseChoices, type SettingValues } from './paths.ts'
+import { filterValues, findDifferingPaths, parseChoices, type SettingValues } from './paths.ts'
+import { namedRecipes, recipeNames } from './recipes/named.ts'
 import { isSettingKept, tryResolveConfig } from './resolve.ts'
 import type { ResolveOptions } from './types.ts'
-
-const isEqual = (a: unknown, b: unknown): boolean =>
-  a === b ||
-  (Array.isArray(a) &&
-    Array.isArray(b) &&
-    a.length === b.length &&
-    a.every((element, i) => element === b[i]))
-
-/** Returns the paths of `values` at which `other` has a different value. */
-export const findDifferingPaths = (values: SettingValues, other: SettingValues): string[] =>
-  Object.keys(values).filter((path) => !isEqual(values[path], other[path]))
 
 export const isSameConfig = (a: RunConfig, b: RunConfig): boolean =>
   findDifferingPaths(parseChoices(a), parseChoices(b)).length === 0
@@ -73,4 +63,35 @@ export function findMinimalChoices(
     else choices = fewerChoices
   }
   return choices
+}
+
+/**
+ * Works like `findMinimalChoices`, but names a recipe if that makes the result smaller.
+ * @param fixedChoices choices that stay in any case
+ */
+export function inferChoices(
+  targetValues: SettingValues,
+  options: ResolveOptions = { frontEnd: 'form' },
+  fixedChoices: SettingValues = {},
+): SettingValues {
+  const candidateRecipes = options.data || 'recipe' in fixedChoices ? [] : recipeNames
+  const recipesWithModel = candidateRecipes.filter(
+    (name) => (namedRecipes[name].choices as SettingValues).model === targetValues.model,
+  )
+  const startingPoints = [
+    fixedChoices,
+    ...recipesWithModel.map((recipe) => ({ recipe, ...fixedChoices })),
+  ]
+  let smallest: SettingValues = {}
+  let smallestCount = Number.POSITIVE_INFINITY
+  // The recipes are tried first, because a small result lets the other searches end early. Of
+  // equally small results, the one without a recipe wins.
+  for (const startChoices of startingPoints.toReversed()) {
+    const choices = findMinimalChoices(targetValues, options, startChoices, smallestCount)
+    const count = Object.keys(choices).length
+    if (count > smallestCount) continue
+    smallest = choices
+    smallestCount = count
+  }
+  return smallest
 }

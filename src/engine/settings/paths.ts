@@ -1,19 +1,14 @@
 /*
- * Normalizes settings as people write them, flat or nested and under any of their names, into one
- * flat object. Its keys are paths: the stored name of a setting, or `setting.hyperparameter`.
+ * Normalizes settings as people write them, flat or nested, into one flat object. Its keys are
+ * paths: the name of a setting, or `setting.hyperparameter`.
  *
- *     parseChoices({ algorithm: 'fedavg', localSteps: 5, privacy: { id: 'dp' }, noiseMultiplier: 2 })
- *     // { 'algorithm.id': 'fedavg', 'algorithm.localSteps': 5, 'privacy.id': 'noise', 'privacy.noise': 2 }
+ *     parseChoices({ algorithm: 'fedavg', localSteps: 5, compressor: { id: 'top-k', ratio: 0.1 } })
+ *     // { 'algorithm.id': 'fedavg', 'algorithm.localSteps': 5, 'compressor.id': 'top-k', 'compressor.ratio': 0.1 }
  */
 
+import { isPrivacySwitch, privacySwitches } from '../protection/privacy.ts'
 import { ConfigError, createConfigIssue } from './errors.ts'
 import { fieldsByName, settingNameByPath } from './fields/index.ts'
-import {
-  findStandardName,
-  isPrivacySwitch,
-  privacySwitches,
-  toStoredValue,
-} from './versions/aliases.ts'
 
 /**
  * Unvalidated values of some settings, by path. The user's choices may also include `recipe`,
@@ -29,28 +24,46 @@ export const filterValues = <Value>(
   shouldKeep: (path: string, value: Value) => unknown,
 ) => Object.fromEntries(Object.entries(values).filter(([path, value]) => shouldKeep(path, value)))
 
+const isEqual = (a: unknown, b: unknown): boolean =>
+  a === b ||
+  (Array.isArray(a) &&
+    Array.isArray(b) &&
+    a.length === b.length &&
+    a.every((element, i) => element === b[i]))
+
+/** Returns the paths of `values` at which `other` has a different value. */
+export const findDifferingPaths = (values: SettingValues, other: SettingValues): string[] =>
+  Object.keys(values).filter((path) => !isEqual(values[path], other[path]))
+
 /**
- * Converts a path to one word: `algorithm.id` becomes `algorithm`, `algorithm.localSteps` becomes
- * `localSteps`, and `compressor.ratio` becomes `compressorRatio`.
+ * Converts a path to the one word that programs, flags and the manual use: `algorithm.id` becomes
+ * `algorithm`, `algorithm.localSteps` becomes `localSteps`, and `compressor.ratio` becomes
+ * `compressorRatio`.
  */
-export function toCamelCaseName(path: string): string {
+export function toSettingName(path: string): string {
   const [setting, key] = path.split('.')
   if (!key || key === 'id') return setting
-  return setting === 'algorithm' ? key : `${setting}${key[0].toUpperCase()}${key.slice(1)}`
+  if (setting === 'algorithm' || setting === 'privacy') return key
+  return `${setting}${key[0].toUpperCase()}${key.slice(1)}`
 }
 
-/** Returns the name that the manual uses for a setting: `privacy.noise` -> `noiseMultiplier`. */
-export const toDocumentedName = (path: string): string =>
-  findStandardName(path) ?? toCamelCaseName(path)
-
 const pathsByName = new Map(
-  [...settingNameByPath.keys()].flatMap((path) =>
-    [toCamelCaseName(path), toDocumentedName(path)].map((name) => [name, path] as const),
-  ),
+  [...settingNameByPath.keys()].map((path) => [toSettingName(path), path]),
 )
 
-/** Returns the path of a setting from any of its names. An unknown name is returned unchanged. */
+/** Returns the path of a setting from its name. A path or an unknown name is returned unchanged. */
 export const toSettingPath = (name: string): string => pathsByName.get(name) ?? name
+
+/** The settings that the configurations of all releases have. */
+const basicSettings =
+  `dataset trainImages testImages partition alpha model algorithm compressor resetCompressor aggregation float16 topology workers steps
+  batchSize learningRate schedule warmupEpochs weightDecay augment evaluateEvery seed backend`.split(
+    /\s+/,
+  )
+
+/** Whether these settings are a whole configuration, as the lab writes it and a person would not. */
+export const isCompleteConfig = (values: SettingValues): boolean =>
+  basicSettings.every((name) => toSettingPath(name) in values)
 
 /** Whether users may set this path. */
 export const isChoosablePath = (path: string): boolean =>
@@ -71,7 +84,8 @@ export function parseChoices(input: unknown): SettingValues {
     throw new ConfigError([createConfigIssue('configuration', input, 'allowed: an object')])
   const entryByPath = new Map<string, { name: string; value: unknown }>()
   const addEntry = (name: string, value: unknown) => {
-    if (value === undefined) return
+    // `earlierTrainer` is a fact about a past run, which no new run inherits.
+    if (value === undefined || name === 'earlierTrainer') return
     const path = toSettingPath(name)
     const earlierEntry = entryByPath.get(path)
     if (earlierEntry) {
@@ -87,7 +101,5 @@ export function parseChoices(input: unknown): SettingValues {
       for (const [key, nestedValue] of Object.entries(value))
         addEntry(`${name}.${key}`, nestedValue)
     else addEntry(name, value)
-  return Object.fromEntries(
-    [...entryByPath].map(([path, { value }]) => [path, toStoredValue(path, value)]),
-  )
+  return Object.fromEntries([...entryByPath].map(([path, { value }]) => [path, value]))
 }

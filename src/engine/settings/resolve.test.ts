@@ -7,7 +7,7 @@ import { buildBaseModel } from './fields/model.ts'
 import { parseChoices } from './paths.ts'
 import { type NamedRecipe, namedRecipes, type RecipeName, recipeNames } from './recipes/named.ts'
 import { listNoteTexts, resolveConfig } from './resolve.ts'
-import { resolveStored, toStoredConfig } from './versions/stored.ts'
+import { resolveStored, toStoredConfig } from './stored.ts'
 
 const main = { recipe: 'cifar10-resnet20' }
 const notesOf = (...given: Parameters<typeof resolveConfig>) =>
@@ -69,7 +69,11 @@ describe.each(recipeNames)('the recipe %s', (recipe) => {
 
 it('leaves out the parts of a recipe that conflict with a choice, and adds a note', () => {
   const { config, notes } = resolveConfig({ ...main, algorithm: 'fedavg', secureAggregation: true })
-  expect(config).toMatchObject({ privacy: { id: 'masks' }, compressUpdates: false, valueBits: 32 })
+  expect(config).toMatchObject({
+    privacy: { id: 'secure-aggregation' },
+    compressUpdates: false,
+    valueBits: 32,
+  })
   expect(listNoteTexts(notes)).toEqual([
     expect.stringMatching(/compression is left out .*secure aggregation/),
   ])
@@ -128,7 +132,7 @@ it('applies the text recipe with every privacy setting, and accepts the flags of
     optimizer: { id: 'adamw' },
     learningRate: 0.004,
   })
-  for (const id of ['masks', 'noise', 'masks-and-noise'])
+  for (const id of ['masks', 'noise', 'secure-aggregation-and-dp'])
     expect(text({ privacy: id })).toMatchObject({ privacy: { id }, optimizer: { id: 'adamw' } })
   expect(text({ s: 1, alpha: 0.1 })).toMatchObject({
     algorithm: { id: 'd-sum', s: 1 },
@@ -176,7 +180,7 @@ it('fewer bits turn compression on even if the compressor has its own quantizer'
 })
 
 it.each([
-  { algorithm: 'd-psgd', maxStaleRounds: 2 },
+  { algorithm: 'd-psgd', maxStaleness: 2 },
   { algorithm: 'fedavg', secureAggregation: true },
 ])('names valueBits in the error when fewer bits conflict with %j', (others) => {
   expect(() => resolveConfig({ ...others, valueBits: 4 }, { frontEnd: 'flags' })).toThrow(

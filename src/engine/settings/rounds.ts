@@ -11,7 +11,6 @@ import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { Topology } from '../topology/graphs.ts'
 import { resolveTopology } from '../topology/own-graph.ts'
 import type { RunConfig } from './fields/index.ts'
-import { getRunBehavior } from './versions/behavior.ts'
 
 const EARLY_EVALUATION_STEPS = [0, 2, 6, 12, 24, 48, 96]
 /**
@@ -160,14 +159,11 @@ export function findExchangeGraph({
 }
 
 export const getAlgorithmWithCompression = (config: RunConfig): AlgorithmDefinition =>
-  withCompression(findAlgorithm(config.algorithm) as AlgorithmDefinition, {
-    ...config,
-    ...getRunBehavior(config),
-  })
+  withCompression(findAlgorithm(config.algorithm) as AlgorithmDefinition, config)
 
 /**
  * Returns the most examples on which all local models together are tested, if the setting
  * `splitLocalTests` gives each worker its own part of the test set.
  */
 export const getMaxSplitExamples = (config: RunConfig): number =>
-  getRunBehavior(config).evaluatesCheaply ? 2_000 : Number.POSITIVE_INFINITY
+  hasQuickEvaluations(config) ? 2_000 : Number.POSITIVE_INFINITY

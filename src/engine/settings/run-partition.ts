@@ -2,7 +2,6 @@ import { LabError } from '../base/errors.ts'
 import type { Dataset } from '../data/dataset.ts'
 import type { Partition } from '../data/partition.ts'
 import { buildPartition, type PartitionSettings } from '../data/shard.ts'
-import { getRunBehavior, type VersionSwitches } from './versions/behavior.ts'
 
 /**
  * Caches the last partition of each data set, because all workers of a simulation need the same
@@ -16,10 +15,7 @@ const partitionCache = new WeakMap<Dataset, { key: string; partition: Promise<Pa
  * image is read for this. The result is shared, so it must not be changed.
  * @throws LabError `partition` or `dataset`
  */
-export function getRunPartition(
-  dataset: Dataset,
-  config: PartitionSettings & VersionSwitches,
-): Promise<Partition> {
+export function getRunPartition(dataset: Dataset, config: PartitionSettings): Promise<Partition> {
   const {
     trainImages,
     heldOutImages,
@@ -30,8 +26,8 @@ export function getRunPartition(
     seed,
     classesPerWorker,
     sizeAlpha,
+    dirichletGroups,
   } = config
-  const { variesTinyShards, balancesGroups } = getRunBehavior(config)
   // The number of shards. `clients` is 0 unless the run simulates clients, which then get one each.
   const workers = clients || config.workers
   const key = JSON.stringify([
@@ -44,13 +40,11 @@ export function getRunPartition(
     seed,
     classesPerWorker,
     sizeAlpha,
-    variesTinyShards,
-    balancesGroups,
+    dirichletGroups,
   ])
   const cacheEntry = partitionCache.get(dataset)
   if (cacheEntry?.key === key) return cacheEntry.partition
-  const options = { ...config, workers, variesTinyShards, balancesGroups }
-  const newPartition = buildPartition(dataset, options).catch((error) => {
+  const newPartition = buildPartition(dataset, { ...config, workers }).catch((error) => {
     throw clients ? rewordForClients(error) : error
   })
   partitionCache.set(dataset, { key, partition: newPartition })

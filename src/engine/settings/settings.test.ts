@@ -47,13 +47,13 @@ describe('parseRunConfig', () => {
       /^got 0.9, but algorithm d-psgd has no such hyperparameter; it has none/,
     ],
     [
-      { maxStaleRounds: 2, algorithm: { id: 'gt-dsum' } },
-      'maxStaleRounds',
+      { maxStaleness: 2, algorithm: { id: 'gt-dsum' } },
+      'maxStaleness',
       /^got 2, but algorithm gt-dsum needs .* d-sum, .*; allowed: 0$/,
     ],
     [
-      { maxStaleRounds: 2, topology: 'random-matching' },
-      'maxStaleRounds',
+      { maxStaleness: 2, topology: 'random-matching' },
+      'maxStaleness',
       /^got 2; allowed: 0 on random-matching, where/,
     ],
     [
@@ -90,16 +90,20 @@ describe('parseRunConfig', () => {
     ],
     [{ workers: 2, attack: 'nan' }, 'attackers', /an attack takes at least 3/],
     [
-      { algorithm: { id: 'gmc' }, defence: 'median', aggregation: 'ring' },
+      { algorithm: { id: 'gmc' }, robustAggregation: 'median', aggregation: 'ring' },
       'aggregation',
       /all-gather, server/,
     ],
     [
-      { algorithm: { id: 'choco-sgd' }, defence: 'median' },
-      'defence',
+      { algorithm: { id: 'choco-sgd' }, robustAggregation: 'median' },
+      'robustAggregation',
       /allowed with CHOCO-SGD: none/,
     ],
-    [{ topology: 'star', defence: 'clipping' }, 'topology', /ring, complete, torus, exponential/],
+    [
+      { topology: 'star', robustAggregation: 'clipping' },
+      'topology',
+      /ring, complete, torus, exponential/,
+    ],
     [{ algorithm: { id: 'local' }, attack: 'zeros' }, 'attack', /nobody sends anything/],
     [
       { algorithm: { id: 'fedavg', localSteps: 1 }, speedRatio: 3 },
@@ -136,7 +140,7 @@ describe('parseRunConfig', () => {
       'model',
       /^got "gpt-tiny"; allowed with images: cnn-tiny, .* gpt-tiny learns from text$/,
     ],
-    [{ dataset: 'speeches', shift: 'blur' }, 'shift', /^got blur, but .*; allowed: none/],
+    [{ dataset: 'speeches', featureSkew: 'blur' }, 'shift', /^got blur, but .*; allowed: none/],
     [{ secret: 'My code is 4711' }, 'secret', /^got My code is 4711, but .*; allowed: none/],
     [
       { dataset: 'own-texts', secret: 'My code is 4711' },
@@ -149,7 +153,7 @@ describe('parseRunConfig', () => {
       /^got "My code"; allowed: none, or a sentence with one code/,
     ],
     [
-      { dataset: 'speeches', attack: 'wrong-labels' },
+      { dataset: 'speeches', attack: 'label-flip' },
       'attack',
       /^got "label-flip"; allowed with speeches: all but label-flip/,
     ],

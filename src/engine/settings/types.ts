@@ -7,35 +7,45 @@ import type { MergedSettings } from './layers.ts'
 import type { SettingValues } from './paths.ts'
 
 export interface ResolveOptions {
-  /** The version of the settings whose defaults apply. The default is the current version. */
-  version?: number
-  /**
-   * The version whose recipes (sets of defaults that belong together) apply, if it differs from
-   * `version`.
-   */
-  versionOfRecipes?: number
   /** What is known about the user's own data. */
   data?: UserDataFacts
   /** Settings that were detected in the user's data or model files. They override `file` and recipes. */
   detectedValues?: SettingValues
-  /** The resolved settings of a configuration file, which the choices override. */
-  file?: ResolvedSettings
+  /** A file of settings, which the choices override. */
+  file?: SettingsFile
   /**
    * Where the choices (the settings that the user gives explicitly) come from. It decides how
    * strict constraints are (constraints/constraint.ts). Links count as `form`. With `internal`, no
    * given value is changed. The default is `program`.
    */
-  frontEnd?: 'flags' | 'sweep' | 'form' | 'file' | 'program' | 'internal'
+  frontEnd?: 'flags' | 'sweep' | 'form' | 'program' | 'internal'
   /** Whether the workers are simulated instead of running in tabs; undefined if that is unknown. */
   isSimulated?: boolean
   /** Spells a setting's name for notes and errors. The default is the name that programs use. */
   formatName?(path: string): string
 }
 
-export interface ResolvedSettings extends Omit<MergedSettings, 'layerValues'> {
+/** What a file, a link or a lesson has stored, in today's terms (migrate.ts). */
+export interface SettingsFile {
+  values: SettingValues
+  /** For a complete configuration: the choices from which it was resolved, if they are known. */
+  choices?: SettingValues
+  notes: SettingNote[]
+}
+
+/** What recipes and constraints get. */
+export interface ResolveContext extends Omit<ResolveOptions, 'file'> {
   /** The settings that the user has given explicitly. */
   choices: SettingValues
-  version: number
+  /** The part of `choices` that does not come from a file. */
+  directChoices: SettingValues
+  /** The values of a complete configuration, which stay unless the choices override them. */
+  fileValues?: SettingValues
+}
+
+export interface ResolvedSettings extends Omit<MergedSettings, 'layerValues'> {
+  /** The settings that the user has given explicitly, directly or in a file. */
+  choices: SettingValues
   notes: SettingNote[]
   /** The paths of the settings that have no effect in this run, each with its constraint's action. */
   unused: ReadonlyMap<string, ConstraintAction>

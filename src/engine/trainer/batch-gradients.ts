@@ -52,7 +52,7 @@ export class BatchGradients {
     const { config, batches } = this.options
     batches.skipTo?.(step)
     this.noiseOnlyUntilStep =
-      findRoundEnd(config, step + 1) + config.maxStaleRounds * stepsPerRound(config)
+      findRoundEnd(config, step + 1) + config.maxStaleness * stepsPerRound(config)
   }
 
   private async writeGradient(
@@ -69,9 +69,9 @@ export class BatchGradients {
     const noiseShare = dpSgd ? computeNoiseShare(config, communicator.size) : 1
     if (dpSgd) {
       await computeNoisyGradient(runner, parameters, batch, gradient, {
-        clip: dpSgd.clip,
+        clip: dpSgd.dpClipNorm,
         isNoiseOnly: step < this.noiseOnlyUntilStep,
-        deviation: dpSgd.noise * dpSgd.clip * noiseShare,
+        deviation: dpSgd.noiseMultiplier * dpSgd.dpClipNorm * noiseShare,
         random: randomness(step),
       })
     } else {

@@ -152,9 +152,9 @@ export class ClientRounds {
     const totalWeight = privacy
       ? config.clientsPerRound
       : participants.reduce((sum, participant) => sum + getWeight(participant), 0)
-    // `clipClients` is the clipping norm of a run without differential privacy. 0 means no
+    // `clientClipNorm` is the clipping norm of a run without differential privacy. 0 means no
     // clipping.
-    const clipNorm = privacy ? privacy.clip : config.clipClients
+    const clipNorm = privacy ? privacy.dpClipNorm : config.clientClipNorm
     return {
       roundIndex,
       context: {
@@ -279,7 +279,7 @@ export class ClientRounds {
     if (privacy && clipping && communicator.rank === 0) {
       const drawNoise = createNormalSampler(
         this.parts.options.randomness(roundIndex),
-        (privacy.noise * privacy.clip) / config.clientsPerRound,
+        (privacy.noiseMultiplier * privacy.dpClipNorm) / config.clientsPerRound,
       )
       const missingShare = 1 - participantCount / config.clientsPerRound
       sums.add(

@@ -17,11 +17,10 @@ import type { Model } from '../models/types.ts'
 import { listOptimizerTensors } from '../optimizers/index.ts'
 import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
+import { freezesBatchNorm } from '../settings/constraints/training.ts'
 import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { getMaxSplitExamples } from '../settings/rounds.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
-import { findFrozenMode } from '../settings/versions/versions.ts'
+import { getMaxSplitExamples, hasQuickEvaluations } from '../settings/rounds.ts'
 import { isTimeVarying } from '../topology/graphs.ts'
 import { type CalibrationParts, calibrate } from './calibration.ts'
 import { STEPS_IN_TURN } from './client-turn.ts'
@@ -110,7 +109,7 @@ export class DeviceLoader {
       findDpSgd(config) ? 1 : getWorkerBatchSize(config, worker),
       {
         evaluated: config.testImages,
-        frozenMode: findFrozenMode(config),
+        frozenMode: freezesBatchNorm(config) ? 'folded' : undefined,
         onProgress,
       },
     )
@@ -145,7 +144,7 @@ export class DeviceLoader {
         ...createWorkerCompressors(config, compressorContext),
         optimizer: config.optimizer,
         weightDecay: config.weightDecay,
-        ...listOptimizerTensors(model, getRunBehavior(config)),
+        ...listOptimizerTensors(model),
         isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
         /** the share of gossip's change to the model that quasi-global momentum adds */
         pull: choosePull(config),
@@ -156,17 +155,16 @@ export class DeviceLoader {
     const evaluator = new Evaluator({
       runner,
       ...data,
-      views: { count: config.testViews, canFlip: data.canFlip !== false },
+      views: { count: config.testTimeAugmentation, canFlip: data.canFlip !== false },
       strip: previewIndices,
       hasCommonModel: usesClientSampling(config),
       keepsOwnState: keepsOwnState(config),
-      firstWorkerTestsAlone:
-        config.personal !== 'none' && getRunBehavior(config).firstTestsAveraged,
+      firstWorkerTestsAlone: config.personal !== 'none',
       maxLocalExamples: config.ownModelTests || undefined,
       splitsLocalTests: config.splitLocalTests,
       maxSplitExamples: getMaxSplitExamples(config),
-      foldsBatchNorm: getRunBehavior(config).evaluatesCheaply,
-      samplesInvariants: getRunBehavior(config).evaluatesCheaply,
+      foldsBatchNorm: hasQuickEvaluations(config),
+      samplesInvariants: hasQuickEvaluations(config),
       // With differential privacy, the accuracy on training images must stay unknown.
       clients:
         data.clients && !findDifferentialPrivacy(config)

@@ -3,7 +3,6 @@
 import type { Vector } from '../base/vector.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import { getQuickEvaluationSizes } from '../settings/rounds.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
 import type { SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import { createFineTuning } from './fine-tuning.ts'
@@ -60,7 +59,7 @@ function runEvaluator(
     const withoutTrackerCheck = { ...algorithm, correction: undefined }
     // Models can be sent as float16, except with secure aggregation, which has its own number
     // format.
-    const sendsFloat16 = getRunBehavior(config).evaluatesCheaply && !hasSecureAggregation(config)
+    const sendsFloat16 = !hasSecureAggregation(config)
     return evaluator
       .limitExamples(quickSizes)
       .evaluate(withoutTrackerCheck, communicator, { calibrate, isApproximate: sendsFloat16 })
@@ -72,7 +71,12 @@ function runEvaluator(
   const onAveragedAccuracy = (averagedAccuracy: number) => {
     if (isFinal) options.onInsight?.({ type: 'result', rank: options.worker, averagedAccuracy })
   }
-  return evaluator.evaluate(algorithm, communicator, {
+  const sampleSize = isFinal ? 0 : config.interimTestImages
+  const sampleEvaluator =
+    sampleSize > 0
+      ? evaluator.limitExamples({ averagedModelTests: sampleSize, localModelTests: sampleSize })
+      : evaluator
+  return sampleEvaluator.evaluate(algorithm, communicator, {
     sentBytes,
     calibrate,
     fineTune,

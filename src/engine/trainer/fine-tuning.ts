@@ -7,7 +7,6 @@ import type { BatchSource } from '../data/batches.ts'
 import { sizeOfGroup } from '../models/groups.ts'
 import { listOptimizerTensors } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
 import type { DeviceObjects } from './device-objects.ts'
 import type { FineTuning } from './evaluation.ts'
 import { applyClippingAndDecay } from './gradient.ts'
@@ -43,7 +42,7 @@ export const createFineTuning =
       const takeStep = createLocalOptimizer(
         config,
         memory,
-        listOptimizerTensors(model, getRunBehavior(config), [SHARED_GROUP, 'personal']),
+        listOptimizerTensors(model, [SHARED_GROUP, 'personal']),
       )
       const trainableCount = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {

@@ -10,9 +10,8 @@ import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import type { FrozenMode } from '../data/stored-images.ts'
 import { computeWhiteningFilters } from '../models/whitening.ts'
+import { freezesBatchNorm } from '../settings/constraints/training.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
-import { freezesBatchNorm } from '../settings/versions/versions.ts'
 import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
 import type { DeviceObjects } from './device-objects.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
@@ -44,15 +43,14 @@ export function findFreezeStep(config: RunConfig): number | null {
  * merges it into the convolution before it, which is faster.
  */
 export function getBatchNormMode(config: RunConfig, step: number): FrozenMode | undefined {
-  if (isFrozenAt(config, step)) return getRunBehavior(config).foldsBatchNorm ? 'folded' : 'frozen'
+  if (isFrozenAt(config, step)) return 'folded'
 }
 
 /**
  * Whether each worker keeps its own statistics. Workers that never exchange have different models,
  * which shared statistics would not fit.
  */
-export const keepsOwnState = (config: RunConfig): boolean =>
-  findPartnerKind(config) === 'nobody' && getRunBehavior(config).keepsOwnStatistics
+export const keepsOwnState = (config: RunConfig): boolean => findPartnerKind(config) === 'nobody'
 
 export class ModelState {
   /** the state at the first step, once it has the whitening filters */
@@ -109,10 +107,7 @@ export class ModelState {
   get freezesCommonStatistics(): boolean {
     const { config } = this.options
     if (this.device.current.calibrate) return !keepsOwnState(config)
-    return (
-      Boolean(findAlgorithm(config.algorithm)?.commonModel) &&
-      getRunBehavior(config).freezesCommonStatistics
-    )
+    return Boolean(findAlgorithm(config.algorithm)?.commonModel)
   }
 
   /**

@@ -12,7 +12,6 @@ import type { Vector } from '../base/vector.ts'
 import { getSharedPart, sizeOfGroup } from '../models/groups.ts'
 import { createLocalStep, listOptimizerTensors } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
 import type { PersonalState, Snapshot } from './worker-state.ts'
 import { SNAPSHOT_INTERVAL_MS } from './worker-state.ts'
 
@@ -37,9 +36,7 @@ export function createLocalOptimizer(
   )
   // An algorithm that averages its iterates may have multiplied the run's learning rate by
   // `rateFactor`. This optimizer does not average, so it divides by that factor again.
-  const rateFactor = getRunBehavior(config).keepsPersonalRate
-    ? (findAlgorithm(config.algorithm)?.recipe?.rateFactor ?? 1)
-    : 1
+  const rateFactor = findAlgorithm(config.algorithm)?.recipe?.rateFactor ?? 1
   return (x: Vector, g: Vector, { learningRate }: { learningRate: number }) =>
     takeStep(x, g, { learningRate: learningRate / Math.max(1, rateFactor) })
 }
@@ -88,12 +85,7 @@ export class PersonalTensors {
       const memory = new Memory(backend.vectors(personalSize), lastSaved?.memory)
       // The gradient's vector first carries the initial values of the personal tensors into `x`.
       const g = memory.scratch().setPart(0, this.allParameters, sharedModel.size, personalSize)
-      const tensors = listOptimizerTensors(
-        model,
-        getRunBehavior(config),
-        ['personal'],
-        sharedModel.size,
-      )
+      const tensors = listOptimizerTensors(model, ['personal'], sharedModel.size)
       this.personal = {
         memory,
         x: memory.vector('model', g),

@@ -45,7 +45,7 @@ export function computePrivacyBudget(
   isSimulated: boolean,
   events: readonly MetricEvent[],
 ): PrivacyBudget | null {
-  const { noise: noiseMultiplier } = findDifferentialPrivacy(config) ?? {}
+  const { noiseMultiplier } = findDifferentialPrivacy(config) ?? {}
   if (!noiseMultiplier) return null
   // The parent is the trained model from which the run began.
   const parentBudget = parseProvenance(config.parent)?.privacy

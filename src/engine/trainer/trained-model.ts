@@ -125,7 +125,7 @@ const describeInputs = (layout?: TableLayout) =>
     : 'takes no table'
 
 /**
- * Returns a hint for an error message: the `pictureSize` that scales the user's own pictures to
+ * Returns a hint for an error message: the `imageSize` that scales the user's own pictures to
  * this model's input. It is empty if no size fits.
  */
 function suggestImageSize(
@@ -133,8 +133,8 @@ function suggestImageSize(
   { dataset }: RunConfig,
 ): string {
   const size = ownImageSizes.find((size) => size === height && size === width)
-  return findUserData({ dataset })?.settings.includes('pictureSize') && size && channels === 3
-    ? `; take pictureSize ${size}`
+  return findUserData({ dataset })?.settings.includes('imageSize') && size && channels === 3
+    ? `; take imageSize ${size}`
     : ''
 }
 

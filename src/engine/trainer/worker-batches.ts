@@ -18,7 +18,6 @@ import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
 import { countCalibrationImagesPerWorker } from '../settings/fields/training.ts'
-import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { averageWeighted, type Communicator } from './communicator.ts'
 import type { DeviceLoaderOptions } from './device-loader.ts'
 import { SHARD_PREVIEW_IMAGES, STRIP_IMAGES, sampleBalanced, sampleUniformly } from './insight.ts'
@@ -36,9 +35,9 @@ const WHITENING_IMAGES = 500
  * models, and weights would make them incomparable.
  */
 function weighsWorkers(config: RunConfig): boolean {
-  const { algorithm, defence } = config
+  const { algorithm, robustAggregation } = config
   const isWeighted = findAlgorithm(algorithm)?.weighsByImages && algorithm.weighted !== false
-  return Boolean(isWeighted) && hasUnevenShards(config) && defence === 'none'
+  return Boolean(isWeighted) && hasUnevenShards(config) && robustAggregation === 'none'
 }
 
 export class WorkerBatches {
@@ -74,7 +73,7 @@ export class WorkerBatches {
       nominalBatchSize: config.batchSize,
       /** `whyNot.pixelSettings` is set for data that are not images. */
       augment: config.augment && !getModality(config).whyNot.pixelSettings,
-      canFlip: config.mirroring !== 'none' && data.canFlip,
+      canFlip: config.horizontalFlip !== 'none' && data.canFlip,
       /** Only a text model predicts at several positions, and this is its context length. */
       context: contextLength > 1 ? contextLength : undefined,
       oncePerPass: findDpSgd(config) !== null && mayShardsDifferInSize(config),
@@ -92,10 +91,7 @@ export class WorkerBatches {
       computePixelMoments: config.whitening ? () => this.computePixelMoments() : undefined,
     } satisfies Partial<TrainerOptions>
     if (data.clients) {
-      const batches = new ClientBatches(data.clients, data.table, {
-        ...batchOptions,
-        ...getRunBehavior(config),
-      })
+      const batches = new ClientBatches(data.clients, data.table, batchOptions)
       return {
         ...commonOptions,
         batches,

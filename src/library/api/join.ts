@@ -25,7 +25,6 @@ import {
   sleep,
   sum,
   type TrainedModel,
-  usesLegacyPipeline,
 } from '../../engine/index.ts'
 import { announceOwnData, auditOwnData } from '../../extras/own-data/library/bring.ts'
 import { type OwnData, parseOwnData } from '../../extras/own-data/library/data.ts'
@@ -44,12 +43,7 @@ import { createRunHandle, raceWithAbort } from '../run.ts'
 import type * as tabswarm from '../tabswarm.d.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { createPublicModel, describeRunOutcome } from './model.ts'
-import {
-  planWithSettings,
-  printWarnings,
-  readDefaultsVersion,
-  resolveWithNotes,
-} from './settings.ts'
+import { planWithSettings, printWarnings, resolveWithNotes } from './settings.ts'
 
 const JOIN_TIMEOUT_MS = 60_000
 /** After leaving, WebRTC stays open this long, so that the last messages are sent. */
@@ -64,14 +58,7 @@ export async function joinRoom(
 ): Promise<tabswarm.Room> {
   const { name = '', signal } = options
   if (typeof name !== 'string') throw createArgumentError('name', name, 'text')
-  const data =
-    options.data === undefined
-      ? null
-      : parseOwnData(
-          options.data,
-          'data',
-          usesLegacyPipeline({}, readDefaultsVersion({ defaults: options.defaults })),
-        )
+  const data = options.data === undefined ? null : parseOwnData(options.data, 'data')
   printWarnings(data?.notes ?? [])
   const address = await findRoom(linkOrCode, options.lab ?? environment.lab, signal)
   const { iceServers = address.iceServers, close = () => {} } =

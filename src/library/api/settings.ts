@@ -5,17 +5,16 @@
 
 import { createWorkersFromModel, type SimulatedWorkerState } from '../../cluster/index.ts'
 import {
-  CONFIG_VERSION,
   ConfigError,
-  isConfigVersion,
   isOnnxFile,
   isPrivacySwitch,
   LabError,
   listNoteTexts,
-  parseChoices,
+  migrateSettings,
   type ResolveOptions,
   type RunConfig,
   resolveConfig,
+  type SettingsFile,
   type SettingValues,
   toSettingPath,
 } from '../../engine/index.ts'
@@ -35,14 +34,15 @@ export async function planWithSettings<
   planRun: (choices: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan & { saved?: SimulatedWorkerState[] }> {
   const importedModel = await importOnnxModel(settings)
-  const choices = parseProgramSettings(
+  const file = parseProgramSettings(
     importedModel
       ? ({ ...settings, normalization: undefined, ...importedModel.settings } as Settings)
       : settings,
   )
   try {
-    const runPlan = await planRun(choices, {
-      version: readDefaultsVersion(settings),
+    // A config.json remembers its choices, which the resolver needs if the program has changed it.
+    const runPlan = await planRun(file.choices ? {} : file.values, {
+      file: file.choices ? file : { values: {}, notes: file.notes },
       ...(importedModel && { detectedValues: importedModel.detectedValues }),
     })
     if (!importedModel) return runPlan
@@ -93,28 +93,19 @@ async function importOnnxModel(settings?: Settings): Promise<OnnxImport | undefi
 }
 
 /** Expands the shorthands `rule` and `model: [layers]`, and flattens the settings to paths. */
-function parseProgramSettings(settings: Settings = {}): SettingValues {
+function parseProgramSettings(settings: Settings = {}): SettingsFile {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
     throw createArgumentError('settings', settings, 'an object')
-  const { rule, defaults: _, ...otherSettings }: Record<string, unknown> = settings
+  const { rule, ...otherSettings }: Record<string, unknown> = settings
   if (rule !== undefined && otherSettings.algorithm !== undefined)
     throw createArgumentError('rule', rule, 'either a rule or an algorithm')
   if (rule !== undefined) otherSettings.algorithm = { id: 'own-rule', rule }
-  return parseChoices(
+  return migrateSettings(
     Array.isArray(otherSettings.model)
       ? { ...otherSettings, model: 'own-layers', layers: JSON.stringify(otherSettings.model) }
       : otherSettings,
+    { isFromProgram: true },
   )
-}
-
-/**
- * Returns the version whose defaults apply to what the settings leave out.
- * @throws ConfigError
- */
-export function readDefaultsVersion({ defaults = CONFIG_VERSION }: Settings = {}): number {
-  if (!isConfigVersion(defaults) || defaults < 1)
-    throw createArgumentError('defaults', defaults, `1 to ${CONFIG_VERSION}`)
-  return defaults
 }
 
 /**

@@ -13,7 +13,6 @@ import {
   type RunConfig,
   type SettingValues,
   sum,
-  usesLegacyPipeline,
 } from '../../engine/index.ts'
 import {
   buildOwnExamples,
@@ -158,9 +157,7 @@ async function planSimulation(
     throw createArgumentError('dataset', choices.dataset, 'none beside data of your own')
   const areShards = Array.isArray(data)
   const namePart = (i: number) => (areShards ? `data[${i}]` : 'data')
-  const parts = [data]
-    .flat()
-    .map((part, i) => parseOwnData(part, namePart(i), usesLegacyPipeline(choices, options.version)))
+  const parts = [data].flat().map((part, i) => parseOwnData(part, namePart(i)))
   if (new Set(parts.map(({ modality }) => modality)).size !== 1)
     throw createArgumentError(
       'data',

@@ -7,7 +7,6 @@
 import {
   type BackendChoice,
   CONFIG_VERSION,
-  findStandardName,
   findUserData,
   getDataNouns,
   isImported,
@@ -18,7 +17,7 @@ import {
   type RunConfig,
   readLayerGraph,
   shouldCrossValidate,
-  toStandardValue,
+  toSettingName,
 } from '../../engine/index.ts'
 import {
   type Draft,
@@ -77,9 +76,7 @@ export function buildRepeatCommand(
     if (isTooLongToInline(path, value)) return []
     if (listLongFileSettings(draft).some((file) => file.path === path)) return [flag, 'FILE']
     if (path === 'dataset') return [flag, formatDatasetFlagValue(String(value))]
-    return PLAIN_WORD_PATTERN.test(String(value))
-      ? [flag, String(toStandardValue(path, value))]
-      : [`${flag}=${value}`]
+    return PLAIN_WORD_PATTERN.test(String(value)) ? [flag, String(value)] : [`${flag}=${value}`]
   })
   return {
     words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words],
@@ -119,15 +116,15 @@ export function formatSweepFile(
   axes: Record<string, readonly unknown[]>,
   controls: readonly string[] = [],
 ): string {
-  const formatName = (path: string) => findStandardName(path) ?? path.replace(/\.id$/, '')
+  const formatName = (path: string) =>
+    path.startsWith('privacy.') ? toSettingName(path) : path.replace(/\.id$/, '')
   const formatValue = (path: string, value: unknown) => {
-    const text =
-      path === 'dataset' ? formatDatasetFlagValue(String(value)) : toStandardValue(path, value)
+    const text = path === 'dataset' ? formatDatasetFlagValue(String(value)) : value
     // A text in JSON's quotes means the same in YAML.
     return PLAIN_WORD_PATTERN.test(String(text)) ? text : JSON.stringify(text)
   }
   return [
-    `defaults: ${CONFIG_VERSION}`,
+    `version: ${CONFIG_VERSION}`,
     Object.keys(base).length > 0 ? 'base:' : 'base: {}',
     ...Object.entries(base).map(
       ([path, value]) => `  ${formatName(path)}: ${formatValue(path, value)}`,
@@ -182,6 +179,7 @@ const evaluationTimingSettings: ReadonlySet<string> = new Set([
   'evaluateEvery',
   'evaluateBetweenRounds',
   'evaluateAveraged',
+  'interimTestImages',
 ])
 
 /**
@@ -224,7 +222,7 @@ function explainIrreproducibility(
     return `This run began with the trained model ${startingModelFile}: put the path of that file after --from.`
   if (workers.some(({ lost }) => lost))
     return 'A worker left during this run, so the same settings give another model.'
-  if (config.maxStaleRounds > 0)
+  if (config.maxStaleness > 0)
     return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'
   const backendNames = [...new Set(backends.flatMap((workerBackend) => workerBackend?.name ?? []))]
   if (backendNames.length > 1)
@@ -239,7 +237,7 @@ function explainIrreproducibility(
  * for tables, and name the columns instead of giving the layout on which the workers have agreed.
  */
 function findTableFlags(
-  { dataset, table, workers, partition, model, steps, privacy, pipelineVersion }: RunConfig,
+  { dataset, table, workers, partition, model, steps, privacy, testSplit }: RunConfig,
   draft: Draft,
 ): Draft | null {
   const layout = parseTableLayout(table)
@@ -257,8 +255,8 @@ function findTableFlags(
     ...(partition !== 'owners' && { workers }),
     // Unless they are given, these would follow from the rows, or from the current defaults.
     ...((model === 'mlp-ple' || shouldCrossValidate(layout)) && { model }),
-    ...(!layout.version && { pipelineVersion }),
-    ...('noise' in privacy && { privacy, steps }),
+    ...(!layout.version && { testSplit }),
+    ...('noiseMultiplier' in privacy && { privacy, steps }),
   })
   const numericCategoryColumns = columns.filter(
     (column) =>

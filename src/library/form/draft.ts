@@ -8,20 +8,17 @@ import {
   canModelLearnFrom,
   filterValues,
   findAlgorithm,
-  findMinimalChoices,
   findUserData,
-  hasQuickEvaluations,
+  inferChoices,
   isSettingKept,
   isText,
   joinNames,
   listModelsForData,
-  namedRecipes,
   parseChoices,
   type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
   readNumber,
-  recipeNames,
   type SettingValues,
   settingDefinitions,
   splitNames,
@@ -31,8 +28,7 @@ import { type FieldSpec, fieldByPath, runFields } from './fields.ts'
 
 /**
  * What the user has typed, by path. Numbers stay text, so that an invalid one can be shown and
- * corrected. A draft from an earlier link may also have `defaults`, the version of the settings
- * whose defaults and recipes apply to it.
+ * corrected.
  */
 export type Draft = Readonly<Record<string, string | boolean>>
 
@@ -47,17 +43,13 @@ export interface CheckedDraft {
  * Parses the numbers and lists in a draft. What cannot be parsed stays text, for the resolver to
  * refuse.
  */
-export const parseDraftChoices = ({ defaults, ...fields }: Draft): SettingValues =>
+export const parseDraftChoices = (draft: Draft): SettingValues =>
   Object.fromEntries(
-    Object.entries(fields).map(([path, input]) => [
+    Object.entries(draft).map(([path, input]) => [
       path,
       parseFieldValue(fieldByPath.get(path), input),
     ]),
   )
-
-/** Returns the version of the defaults that a draft pins, or undefined for today's. */
-export const readDraftVersion = ({ defaults }: Draft): number | undefined =>
-  defaults === undefined ? undefined : Number(defaults)
 
 function parseFieldValue(field: FieldSpec | undefined, input: string | boolean): unknown {
   if (field?.kind === 'number' && typeof input === 'string')
@@ -83,33 +75,11 @@ export const toDraft = (settings: object): Draft =>
  * smaller.
  * @param fixedChoices choices that stay in any case
  */
-export function findMinimalDraft(
+export const findMinimalDraft = (
   settings: object,
-  options: ResolveOptions = { frontEnd: 'form' },
-  fixedChoices: SettingValues = {},
-): Draft {
-  const targetValues = parseChoices(settings)
-  const candidateRecipes = options.data || 'recipe' in fixedChoices ? [] : recipeNames
-  const recipesWithModel = candidateRecipes.filter(
-    (name) => (namedRecipes[name].choices as SettingValues).model === targetValues.model,
-  )
-  const startingPoints = [
-    fixedChoices,
-    ...recipesWithModel.map((recipe) => ({ recipe, ...fixedChoices })),
-  ]
-  let smallest: SettingValues = {}
-  let smallestCount = Number.POSITIVE_INFINITY
-  // The recipes are tried first, because a small result lets the other searches end early. Of
-  // equally small results, the one without a recipe wins.
-  for (const startChoices of startingPoints.toReversed()) {
-    const choices = findMinimalChoices(targetValues, options, startChoices, smallestCount)
-    const count = Object.keys(choices).length
-    if (count > smallestCount) continue
-    smallest = choices
-    smallestCount = count
-  }
-  return toDraft(smallest)
-}
+  options?: ResolveOptions,
+  fixedChoices?: SettingValues,
+): Draft => toDraft(inferChoices(parseChoices(settings), options, fixedChoices))
 
 const resolvedByDraft = new WeakMap<Draft, ResolvedSettings>()
 
@@ -119,11 +89,7 @@ const resolvedByDraft = new WeakMap<Draft, ResolvedSettings>()
  */
 export function resolveDraft(draft: Draft): ResolvedSettings {
   const resolved =
-    resolvedByDraft.get(draft) ??
-    tryResolveConfig(parseDraftChoices(draft), {
-      frontEnd: 'form',
-      version: readDraftVersion(draft),
-    })
+    resolvedByDraft.get(draft) ?? tryResolveConfig(parseDraftChoices(draft), { frontEnd: 'form' })
   resolvedByDraft.set(draft, resolved)
   return resolved
 }
@@ -177,7 +143,7 @@ const partitionSettings = [
   'alpha',
   'classesPerWorker',
   'sizeAlpha',
-  'shift',
+  'featureSkew',
 ]
 
 /**
@@ -189,17 +155,7 @@ export function isFieldShown(path: string, draft: Draft, isSimulated: boolean): 
   // `unused` has, for each setting without an effect, the action of the constraint that says so.
   if (path === 'table' || path === (isSimulated ? 'links' : 'workers')) return false
   if (unused.get(path) === 'noteNoEffect') return false
-  // New runs can get a later `trainerVersion` or `drawVersion` than the schema's default, so
-  // choosing that default is a deliberate choice that the form must show.
-  if (
-    path === 'trainerVersion' &&
-    (config.freezeBatchNorm > 0 || hasQuickEvaluations(config)) &&
-    path in draft &&
-    !unused.has(path)
-  )
-    return true
-  if (path === 'drawVersion' && !unused.has(path)) return path in draft
-  if (settingDefinitions[path]?.isForOldRuns)
+  if (settingDefinitions[path]?.isHiddenAtDefault)
     return String(values[path]) !== fieldByPath.get(path)?.initial
   if (!findUserData(config)) return true
   // The classes of a text would be its authors, which tabs do not name.
@@ -246,7 +202,7 @@ export function setDraftField(draft: Draft, path: string, value: string | boolea
   if (canModelLearnFrom(config.model, config)) return nextDraft
   // The model cannot train on the new data, so everything that may have selected it is removed.
   return {
-    ...removeDraftFields(nextDraft, 'model', 'recipe', 'defaults', 'startFrom'),
+    ...removeDraftFields(nextDraft, 'model', 'recipe', 'startFrom'),
     [path]: value,
   }
 }
@@ -261,7 +217,6 @@ function chooseRecipe(draft: Draft, recipe: string | boolean): Draft {
   const otherChoices = removeDraftFields(
     draft,
     'recipe',
-    'defaults',
     ...(recipe === 'usual' ? [] : ['startFrom']),
     ...(setsRunLength ? ['steps', 'epochs'] : []),
   )

@@ -9,11 +9,7 @@ import {
   namedRecipes,
   recipeNames,
   runConfigSchema,
-  type SettingValues,
-  scriptDefaults,
-  toCamelCaseName,
-  toDocumentedName,
-  toStandardValue,
+  toSettingName,
 } from '../../engine/index.ts'
 
 /**
@@ -154,7 +150,7 @@ export const recipeField = {
   kind: 'choice',
   options: recipeNames,
   initial: 'usual',
-  help: `Settings that belong together; whatever you choose beside them wins. ${recipeNames.map((name) => `${toStandardValue('recipe', name)}: ${namedRecipes[name].help}`).join('; ')}`,
+  help: `Settings that belong together; whatever you choose beside them wins. ${recipeNames.map((name) => `${name}: ${namedRecipes[name].help}`).join('; ')}`,
 } satisfies FieldSpec
 
 /** If several algorithms share a hyperparameter, this holds the field of the last one. */
@@ -162,27 +158,14 @@ export const fieldByPath: ReadonlyMap<string, FieldSpec> = new Map(
   [recipeField, ...flattenVariantFields(runFields)].map((field) => [field.path, field]),
 )
 
-/** Returns a field's default in flags and sweeps. */
-export const getScriptDefault = ({ path, initial }: FieldSpec) =>
-  (scriptDefaults as SettingValues)[path] ?? initial
-
 type FieldWithPath = Pick<FieldSpec, 'path'>
-
-/**
- * Returns the camel-case form of the stored name, never an alias: `privacy.noise` ->
- * `privacyNoise`.
- */
-export const getStoredFieldName = ({ path }: FieldWithPath): string => toCamelCaseName(path)
 
 /** `localSteps` -> --local-steps */
 export const toFlag = (name: string): string =>
   `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
-/**
- * Returns a field's flag, by the name that the manual uses: `algorithm.localSteps` ->
- * --local-steps, `privacy.noise` -> --noise-multiplier
- */
-export const getFieldFlag = (field: FieldWithPath): string => toFlag(toDocumentedName(field.path))
+/** Returns a field's flag: `algorithm.localSteps` -> --local-steps */
+export const getFieldFlag = (field: FieldWithPath): string => toFlag(toSettingName(field.path))
 
 /** Returns the flag with its placeholder: `--local-steps <number>`. */
 export function formatFlagUsage(field: FieldSpec): string {

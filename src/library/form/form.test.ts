@@ -99,8 +99,16 @@ describe('drafts', () => {
       initial: 'gpt-tiny',
       options: ['gpt-tiny', 'gpt-small'],
     })
-    const text = setDraftField({ model: 'vit', shift: 'blur', steps: '7' }, 'dataset', 'speeches')
-    expect(checkDraft(text).config).toMatchObject({ model: 'gpt-tiny', shift: 'none', steps: 7 })
+    const text = setDraftField(
+      { model: 'vit', featureSkew: 'blur', steps: '7' },
+      'dataset',
+      'speeches',
+    )
+    expect(checkDraft(text).config).toMatchObject({
+      model: 'gpt-tiny',
+      featureSkew: 'none',
+      steps: 7,
+    })
     expect(
       checkDraft(setDraftField({ ...text, model: 'gpt-small' }, 'dataset', 'mnist')).config?.model,
     ).toBe('cnn-tiny')
@@ -152,14 +160,13 @@ describe('drafts', () => {
 
   it('parse the size of own images as a number, and report the allowed sizes', () => {
     const own = { dataset: 'own', classNames: 'cat, dog' }
-    expect(checkDraft({ ...own, pictureSize: '64' }).config?.pictureSize).toBe(64)
-    expect(checkDraft({ ...own, pictureSize: '225' }).issues).toEqual({
-      pictureSize: expect.stringMatching(/225.*224/),
+    expect(checkDraft({ ...own, imageSize: '64' }).config?.imageSize).toBe(64)
+    expect(checkDraft({ ...own, imageSize: '225' }).issues).toEqual({
+      imageSize: expect.stringMatching(/225.*224/),
     })
-    expect(
-      checkDraft({ pictureSize: '64' }).config?.pictureSize,
-      'other images are not scaled',
-    ).toBe(32)
+    expect(checkDraft({ imageSize: '64' }).config?.imageSize, 'other images are not scaled').toBe(
+      32,
+    )
   })
 
   it('leave out fields of variants that are not chosen', () => {
@@ -169,7 +176,7 @@ describe('drafts', () => {
   })
 
   it.each([
-    ['d-psgd', ['topology', 'float16', 'maxStaleRounds', 'dropRate']],
+    ['d-psgd', ['topology', 'float16', 'maxStaleness', 'dropRate']],
     ['gt-dsum', ['topology', 'float16', 'dropRate']],
     ['gmc', ['compressor.id', 'aggregation', 'float16']],
     ['local', []],
@@ -180,7 +187,7 @@ describe('drafts', () => {
       'topology',
       'aggregation',
       'float16',
-      'maxStaleRounds',
+      'maxStaleness',
       'dropRate',
     ]
     const active = listActiveFields({ 'algorithm.id': id }).map((field) => field.path)

@@ -164,7 +164,8 @@ function computeMeans(
   )
   return ownArrays.map(({ message }, arrayIndex) => {
     const messages = admittedParts.map((part) => part[arrayIndex].message)
-    if (guard.defence) return averageRobustly(messages, message.size, guard.defence)
+    if (guard.robustAggregation)
+      return averageRobustly(messages, message.size, guard.robustAggregation)
     return (overSenders ? meanOverSenders : mean)(messages, message.size)
   })
 }

@@ -18,8 +18,8 @@ import {
 import { encodeFrame, hashRunId, type RoundFrame } from '../wire/frame.ts'
 
 /** Returns `peer-0` of three. The frames of its neighbors are written by the test. */
-function alone(maxStaleRounds: number) {
-  const { net, exchanges } = createSwarm(3, { maxStaleRounds })
+function alone(maxStaleness: number) {
+  const { net, exchanges } = createSwarm(3, { maxStaleness })
   const receive = async (from: number, round: number, ...values: number[]) => {
     const arrays: RoundFrame['arrays'] = [
       {
@@ -99,9 +99,9 @@ describe('asynchronous gossip', () => {
       fc.asyncProperty(
         fc.integer({ min: 0, max: 2 ** 31 }),
         fc.integer({ min: 1, max: 4 }),
-        async (seed, maxStaleRounds) => {
+        async (seed, maxStaleness) => {
           const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
-          const { exchanges, without } = createSwarm(5, { maxStaleRounds, network: { schedule } })
+          const { exchanges, without } = createSwarm(5, { maxStaleness, network: { schedule } })
           const arrays = start.map((vector) => toModelArrays(...vector))
           const train = async (workers: number[]) => {
             await Promise.all(

@@ -30,7 +30,7 @@ export interface ExchangeOptions extends RoundsOptions {
    * The robust aggregation with which `mix` and `average` resist Byzantine workers. Must be the
    * same on all workers; by default they compute plain sums. Not allowed with `ring`.
    */
-  defence?: RobustAggregator
+  robustAggregation?: RobustAggregator
   /**
    * Hides what each worker contributes to an average (secure-aggregation.ts). Must be the same on
    * all workers. Nobody can check the contributions then, so this is not allowed with a defense or

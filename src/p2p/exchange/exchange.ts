@@ -54,7 +54,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     const reportRefusal = (sender: number, reason: RefusalReason) => {
       if (sender !== this.rank) options.onRefused?.(this.members[sender], reason)
     }
-    this.guard = new Guard(reportRefusal, options.defence, options.usualNorms, (sender) =>
+    this.guard = new Guard(reportRefusal, options.robustAggregation, options.usualNorms, (sender) =>
       this.isDropped(sender),
     )
   }

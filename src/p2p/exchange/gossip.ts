@@ -95,7 +95,7 @@ export async function gossip(
 
   const mixArray = ({ kind, message }: FrameArray, index: number): Message => {
     // A defense against Byzantine workers replaces the weighted sum by a robust rule.
-    if (guard.defence) {
+    if (guard.robustAggregation) {
       const neighborValues = [...admittedFrames.values()].map((frame) =>
         getDenseValues(frame[index]),
       )
@@ -104,7 +104,7 @@ export async function gossip(
         getDenseValues(ownRoundedArrays[index]),
         neighborValues,
         neighborWeights,
-        guard.defence,
+        guard.robustAggregation,
       )
       return createDenseArray(kind, values).message
     }

@@ -91,7 +91,7 @@ it('a defended average of messages is the same on all workers, attackers too, wh
     )
     const results: unknown[] = []
     for (const aggregation of ['all-gather', 'server'] as const) {
-      const { exchanges } = attacked(5, -1, { aggregation, defence: against(1, rule) })
+      const { exchanges } = attacked(5, -1, { aggregation, robustAggregation: against(1, rule) })
       results.push(
         ...(
           await Promise.all(

@@ -51,7 +51,7 @@ export class Guard {
   constructor(
     private readonly onRefused: (rank: number, reason: RefusalReason) => void,
     /** How accepted vectors are combined; null for plain sums. */
-    readonly defence: RobustAggregator | null = null,
+    readonly robustAggregation: RobustAggregator | null = null,
     usualNorms: UsualNorms = { ofNeighbors: {}, ofAll: {} },
     /** Decides whether a neighbor's message of this round counts as lost. */
     private readonly isLost: (rank: number) => boolean = () => false,

@@ -39,7 +39,7 @@ export interface ReceptionOptions {
   run: number
   roster: Roster
   /** In asynchronous gossip: how many rounds old a neighbor's vectors may be. */
-  maxStaleRounds: number
+  maxStaleness: number
   maxFrameBytes: number
   /** Called after each wait with the messages that it needed. */
   onWaited(messages: readonly ArrayBuffer[]): void
@@ -102,7 +102,7 @@ export class Reception {
     let arrivedBeforeWait = new Map<PeerId, Arrival>()
     let timer: ReturnType<typeof setTimeout> | undefined
     if (slot === 'newest') {
-      const usableRoundCount = 1 + this.options.maxStaleRounds
+      const usableRoundCount = 1 + this.options.maxStaleness
       this.recentMixRounds = [...this.recentMixRounds, this.round].slice(-usableRoundCount)
     }
     return new Promise((resolve, reject) => {
@@ -227,7 +227,7 @@ export class Reception {
 
   /** True for frames of which only each peer's newest one counts. */
   private isAsynchronousGossip(frame: Frame): boolean {
-    return this.options.maxStaleRounds > 0 && frame.type === 'round' && frame.operation === 'mix'
+    return this.options.maxStaleness > 0 && frame.type === 'round' && frame.operation === 'mix'
   }
 
   private findDropReason({ from, frame }: Arrival): DropReason | null {

@@ -40,14 +40,14 @@ export function mixRobustly(
   ownVector: Float32Array,
   neighborVectors: readonly Float32Array[],
   weights: readonly number[],
-  defence: RobustAggregator,
+  robustAggregation: RobustAggregator,
 ): Float32Array {
-  return defence.rule === 'clipping'
+  return robustAggregation.rule === 'clipping'
     ? applyCenteredClipping(ownVector, neighborVectors, weights)
     : computeCenter(
         [ownVector, ...neighborVectors],
-        defence.rule,
-        defence.expectedByzantine(neighborVectors.length + 1),
+        robustAggregation.rule,
+        robustAggregation.expectedByzantine(neighborVectors.length + 1),
       )
 }
 
@@ -58,18 +58,18 @@ export function mixRobustly(
 export function averageRobustly(
   messages: readonly Message[],
   size: number,
-  defence: RobustAggregator,
+  robustAggregation: RobustAggregator,
 ): Message {
   const plainMean = mean(messages, size)
   const vectors = messages.map((message) => alignValues(plainMean, message))
   const center = computeCenter(
     vectors,
-    defence.rule === 'clipping' ? 'median' : defence.rule,
-    defence.expectedByzantine(vectors.length),
+    robustAggregation.rule === 'clipping' ? 'median' : robustAggregation.rule,
+    robustAggregation.expectedByzantine(vectors.length),
   )
   const share = 1 / messages.length
   const values =
-    defence.rule === 'clipping'
+    robustAggregation.rule === 'clipping'
       ? applyCenteredClipping(
           center,
           vectors,

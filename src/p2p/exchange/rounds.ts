@@ -31,7 +31,7 @@ export interface RoundsOptions {
    * timing. Only for a mixing matrix that never changes. Must be the same on all workers; default
    * 0, which is synchronous.
    */
-  maxStaleRounds?: number
+  maxStaleness?: number
   /**
    * The length of a frame beyond which it is neither sent nor read. Must be the same on all
    * workers; default 80 MiB.
@@ -70,7 +70,7 @@ export class Rounds {
       self,
       roster,
       transport,
-      maxStaleRounds = 0,
+      maxStaleness = 0,
       maxFrameBytes = DEFAULT_FRAME_BYTES,
       onStalled,
     } = options
@@ -80,7 +80,7 @@ export class Rounds {
       self,
       run: this.runHash,
       roster,
-      maxStaleRounds,
+      maxStaleness,
       maxFrameBytes,
       onWaited: (messages) => transport.waited?.(messages),
     })
@@ -277,7 +277,7 @@ export class Rounds {
         // Decoding frames during the wait does not count as waiting.
         const readWaitClockMs = () => performance.now() - this.reception.decodeMs
         const waitStartMs = readWaitClockMs()
-        const isAsynchronous = operation === 'mix' && this.options.maxStaleRounds
+        const isAsynchronous = operation === 'mix' && this.options.maxStaleness
         const frames = await this.wait(
           isAsynchronous ? 'newest' : `${round}.${phase}`,
           sources,

@@ -10,7 +10,12 @@ export interface SwarmOptions
   extends Partial<
     Pick<
       ExchangeOptions,
-      'mixing' | 'aggregation' | 'float16' | 'maxStaleRounds' | 'defence' | 'secureAggregation'
+      | 'mixing'
+      | 'aggregation'
+      | 'float16'
+      | 'maxStaleness'
+      | 'robustAggregation'
+      | 'secureAggregation'
     >
   > {
   network?: MemoryNetworkOptions

@@ -4,7 +4,6 @@
  */
 
 import {
-  findStandardName,
   getProgressUnit,
   namedRecipes,
   publishedDatasets,
@@ -28,7 +27,7 @@ const nestedFieldLabels: Record<string, string> = {
   'optimizer.beta1': 'Momentum β₁',
   'optimizer.beta2': 'β₂ of squares',
   'optimizer.epsilon': 'ε',
-  'privacy.clip': 'Clipping norm',
+  'privacy.dpClipNorm': 'Clipping norm',
 }
 
 /** Returns the definition of the top-level setting at this path; undefined for a nested field. */
@@ -43,7 +42,7 @@ export function getFieldLabel(path: string): string {
     (Object.hasOwn(nestedFieldLabels, path) ? nestedFieldLabels[path] : undefined)
   if (explicitLabel) return explicitLabel
   // A path such as `topology.id`, which selects a variant, is labeled like its parent.
-  const name = findStandardName(path) ?? path.replace(/\.id$/, '').split('.').at(-1) ?? path
+  const name = path.replace(/\.id$/, '').split('.').at(-1) ?? path
   const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
   return words.charAt(0).toUpperCase() + words.slice(1)
 }
@@ -70,7 +69,7 @@ const optionLabels: Record<string, string> = {
   'mlp-ple': 'MLP for tables',
   // startFrom
   scratch: 'scratch',
-  photos: 'the pretrained backbone',
+  backbone: 'the pretrained backbone',
   // partition
   iid: 'even (IID)',
   dirichlet: 'non-IID (Dirichlet)',
@@ -138,14 +137,14 @@ const optionLabels: Record<string, string> = {
   'times-1000': 'send 1,000 times as much',
   nan: 'send NaN (not a number)',
   zeros: 'send zeros',
-  'wrong-labels': 'label flip',
-  // defendAgainst
+  'label-flip': 'label flip',
+  // byzantineBound
   attackers: 'as many as attack',
   'fixed-share': 'a fixed share, unchecked',
   // privacy
-  masks: 'secure aggregation',
-  noise: 'differential privacy (DP-SGD)',
-  'masks-and-noise': 'secure aggregation and DP-SGD',
+  'secure-aggregation': 'secure aggregation',
+  dp: 'differential privacy (DP-SGD)',
+  'secure-aggregation-and-dp': 'secure aggregation and DP-SGD',
   // optimizer
   sgd: 'SGD',
   adam: 'Adam',

@@ -10,7 +10,6 @@ import {
   type FieldSpec,
   getFieldValue,
   parseDraftChoices,
-  readDraftVersion,
   removeDraftFields,
   resolveDraft,
 } from '../../../library/index.ts'
@@ -75,7 +74,6 @@ export function SettingsNotes() {
   const notes = useMemo(() => {
     const { notes } = tryResolveConfig(parseDraftChoices(draft), {
       frontEnd: 'form',
-      version: readDraftVersion(draft),
       isSimulated,
       formatName: (path) => `“${getFieldLabel(path)}”`,
     })

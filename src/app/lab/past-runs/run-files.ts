@@ -135,10 +135,11 @@ export function importSettings(fileName: string, json: unknown): boolean {
   if (!isSummary && !isConfig) return false
   const settings = isSummary ? content.config : content
   if (!settings) return false
-  // A complete configuration is taken as it is. A partial one gets its defaults filled in.
-  const { config, notes } = isCompleteConfig(parseChoices(settings))
-    ? { config: readPastConfig(settings), notes: [] }
-    : resolveStored(settings, { frontEnd: 'file' })
+  // The form shows what is wrong with the settings of a past run that the lab refuses today.
+  const { config, notes } =
+    isCompleteConfig(parseChoices(settings)) && !('choices' in content)
+      ? { config: readPastConfig(settings), notes: [] }
+      : resolveStored(settings)
   leaveStartPage()
   changeWithUndo(
     useLab,

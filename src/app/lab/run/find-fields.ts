@@ -3,7 +3,7 @@
  */
 
 import { settingDefinitions } from '../../../engine/index.ts'
-import { type FieldSpec, getFieldFlag, getStoredFieldName, toFlag } from '../../../library/index.ts'
+import { type FieldSpec, getFieldFlag } from '../../../library/index.ts'
 import { getFieldLabel } from '../../base/texts/labels.ts'
 import { matchesSearch } from '../../base/words.ts'
 
@@ -39,13 +39,7 @@ const searchSynonyms: Record<string, string> = {
 }
 
 const joinSearchableNames = (field: FieldSpec) =>
-  [
-    getFieldLabel(field.path),
-    field.path,
-    getFieldFlag(field),
-    toFlag(getStoredFieldName(field)),
-    searchSynonyms[field.path],
-  ].join(' ')
+  [getFieldLabel(field.path), field.path, getFieldFlag(field), searchSynonyms[field.path]].join(' ')
 
 /**
  * Finds fields by their label, flag or synonyms. If none matches, searches their help texts and

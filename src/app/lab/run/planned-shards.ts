@@ -26,7 +26,7 @@ type DatasetName = RunConfig['dataset']
 const partitionFields = [
   'dataset',
   'classNames',
-  'pictureSize',
+  'imageSize',
   'imageStatistics',
   'table',
   'trainImages',
@@ -39,8 +39,8 @@ const partitionFields = [
   'alpha',
   'classesPerWorker',
   'sizeAlpha',
-  'drawVersion',
-  'shift',
+  'dirichletGroups',
+  'featureSkew',
   'seed',
 ] as const
 export type PlannedPartitionSettings = Pick<RunConfig, (typeof partitionFields)[number]>
@@ -159,7 +159,10 @@ export async function sampleShards(
       const images = await loadShardSample(dataset, partition, rank, (label) => sampleCounts[label])
       return images.map((classImages) =>
         classImages.map((image) =>
-          applyFeatureShift(image, imageShape, settings.shift, { rank, workers: settings.workers }),
+          applyFeatureShift(image, imageShape, settings.featureSkew, {
+            rank,
+            workers: settings.workers,
+          }),
         ),
       )
     }),

@@ -31,7 +31,6 @@ export const runTexts = {
   /** where the value of a setting comes from */
   origins: {
     schema: 'the default',
-    version: 'an earlier default',
     dataset: 'from the data set',
     model: 'from the model',
     algorithm: 'from the algorithm',

@@ -69,11 +69,13 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
   expect(change({ augment: false }, {})).toBe('Without crop and flip')
   expect(
     change(
-      { privacy: { id: 'masks' }, algorithm: { id: 'dmsgd' } },
+      { privacy: { id: 'secure-aggregation' }, algorithm: { id: 'dmsgd' } },
       { algorithm: { id: 'dmsgd' } },
     ),
   ).toBe('With secure aggregation')
-  expect(change({ defence: 'clipping' }, {})).toBe('With the robust aggregation “clip outliers”')
+  expect(change({ robustAggregation: 'clipping' }, {})).toBe(
+    'With the robust aggregation “clip outliers”',
+  )
   expect(change({}, { attack: 'nan' })).toBe('Without the attack “send NaN”')
   // GMC has neither local steps nor a topology, and only it compresses.
   const gmc = { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.05 } } as const
@@ -83,7 +85,7 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
   expect(change({ partition: 'iid' }, { partition: 'classes' })).toBe(
     'With partition “even” instead of “a fixed number of classes each”',
   )
-  expect(change({ shift: 'rotation' }, {})).toBe(
+  expect(change({ featureSkew: 'rotation' }, {})).toBe(
     'With “Feature skew” set to rotation instead of none',
   )
   // 2 epochs of 2,500 images in batches of 32 are 156 steps.

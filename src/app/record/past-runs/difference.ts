@@ -193,8 +193,8 @@ const getCountNouns = ({
  */
 const PATHS_WITH_PHRASE_LABELS = new Set([
   'candidates',
-  'shift',
-  'maxStaleRounds',
+  'featureSkew',
+  'maxStaleness',
   'dropRate',
   'participation',
   'speedRatio',

@@ -91,7 +91,7 @@ export const removeUnpaused: Rule = (status, { members, hostId }) => {
 function findMaxPlausibleStep(config: RunConfig, members: Member[]): number {
   const isSynchronous =
     findPartnerKind(config) !== 'nobody' &&
-    config.maxStaleRounds === 0 &&
+    config.maxStaleness === 0 &&
     config.dropRate === 0 &&
     config.participation === 1
   if (!isSynchronous || members.length < 2) return Number.POSITIVE_INFINITY

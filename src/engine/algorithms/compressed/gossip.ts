@@ -23,8 +23,6 @@ export interface GossipSettings {
   consensusStepSize: number
   compressor: CompressorConfig
   valueBits?: number
-  gossipsInOneMessage: boolean
-  quantizesModelsToSigns: boolean
 }
 
 /**
@@ -45,13 +43,12 @@ export function withCompressedGossip(
   parts: AlgorithmParts,
   run: GossipSettings,
 ): Algorithm {
-  const { valueBits = 32, quantizesModelsToSigns } = run
+  const { valueBits = 32 } = run
   const gamma = chooseConsensusStepSize(run)
-  const sendsOneMessage = run.gossipsInOneMessage && !parts.isGraphChanging
+  const sendsOneMessage = !parts.isGraphChanging
   // If all workers take nearly the same steps, one bit for each change of the model is enough
   // beside a quantized tracker.
   const sendsSigns =
-    quantizesModelsToSigns &&
     sendsOneMessage &&
     definition.hasCloseModels &&
     run.compressor.id === 'identity' &&

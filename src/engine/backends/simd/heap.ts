@@ -86,11 +86,6 @@ export class Heap {
   }
 
   /** Like `floats`. */
-  doubles(address: number, count: number): Float64Array<ArrayBuffer> {
-    return new Float64Array(this.memory.buffer as ArrayBuffer, address, count)
-  }
-
-  /** Like `floats`. */
   integers(address: number, count: number): Uint32Array<ArrayBuffer> {
     return new Uint32Array(this.memory.buffer as ArrayBuffer, address, count)
   }

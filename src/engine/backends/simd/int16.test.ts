@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { orthogonalize } from '../../base/orthogonal.ts'
 import { randomStream } from '../../base/random.ts'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
@@ -8,7 +7,6 @@ import { initialParameters } from '../../models/initialize.ts'
 import { getTargetBackend } from '../contract/target.fixture.ts'
 import { createTrialBatch } from '../trial-data.ts'
 import { type Heap, type Kernels, openHeap } from './heap.ts'
-import { createSimdVectorSpace } from './vector.ts'
 
 const heap = await openHeap('int16')
 type Matrix = (row: number, column: number) => number
@@ -279,20 +277,3 @@ it('attends within a percent, with any number of tokens', () => {
     few,
   )
 })
-
-it.each([
-  [192, 576, 1],
-  [576, 64, 1e20],
-  [48, 48, 1e-41],
-])(
-  'orthogonalizes %i x %i values of size %d for Muon within two percent',
-  (rows, columns, size) => {
-    const [rounded, exact] = [heap, floats].map((memory) => {
-      const values = noise(rows * columns, 1).map((value) => size * value)
-      orthogonalize(values, { offset: 0, rows, columns }, 3, createSimdVectorSpace(1, memory))
-      return values
-    })
-    expectRounded(rounded, exact, 0.02)
-    expect(heap.blocks).toBe(0)
-  },
-)

@@ -13,7 +13,7 @@ import {
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 import { takeStridedSample } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
-import { createFloat64Products, createInt16NewtonSchulz, orthogonalizeInHeap } from './matrices.ts'
+import { orthogonalizeInHeap } from './matrices.ts'
 
 /** Messages are decoded and added this many values at a time, which stay in the cache. */
 const CHUNK_SIZE = 256 * CODE_GROUP_SIZE
@@ -217,7 +217,5 @@ export function createSimdVectorSpace(size: number, heap: Heap): VectorSpace {
     size,
     zeros: () => new SimdVector(size, heap),
     orthogonalize: (v, ...options) => orthogonalizeInHeap(heap, v as SimdVector, ...options),
-    products: createFloat64Products(heap),
-    ...(heap.usesIntegers && { newtonSchulz: createInt16NewtonSchulz(heap) }),
   }
 }

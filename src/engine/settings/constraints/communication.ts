@@ -51,8 +51,8 @@ export const communicationConstraints: Constraint[] = [
     'compressUpdates',
     (run) =>
       run.compressUpdates &&
-      (run.dropRate > 0 || run.maxStaleRounds > 0) &&
-      'allowed: false with dropRate or maxStaleRounds, because public copies need every message in its turn',
+      (run.dropRate > 0 || run.maxStaleness > 0) &&
+      'allowed: false with dropRate or maxStaleness, because public copies need every message in its turn',
   ),
   dropIf(['compressor', 'valueBits'], explainNoCompression),
   dropStrictlyIf(
@@ -155,16 +155,16 @@ export const communicationConstraints: Constraint[] = [
       'its mixing matrix can have eigenvalues below -0.7, on which momentum and gradient tracking may diverge. (I + W) / 2 has none',
   ),
   dropStrictlyIf(
-    'maxStaleRounds',
+    'maxStaleness',
     algorithmLacks(
       ({ staleVectorsNote }) => staleVectorsNote,
       `needs the vectors of all from the same round (these do not: ${listAlgorithmsWith('staleVectorsNote')})`,
     ),
   ),
   refuseIf(
-    'maxStaleRounds',
+    'maxStaleness',
     (run) =>
-      run.maxStaleRounds > 0 &&
+      run.maxStaleness > 0 &&
       isTimeVarying(run.topology) &&
       `allowed: 0 on ${run.topology}, where a worker has other neighbors in the next round`,
   ),
@@ -179,7 +179,7 @@ export const communicationConstraints: Constraint[] = [
 
   refuseIf(
     'participation',
-    ({ participation, topology, graph, maxStaleRounds, algorithmDefinition }) => {
+    ({ participation, topology, graph, maxStaleness, algorithmDefinition }) => {
       const { title, partners, timeVaryingTopologyNote, samplesWorkers } = algorithmDefinition
       if (participation === 1) return null
       if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
@@ -190,7 +190,7 @@ export const communicationConstraints: Constraint[] = [
         )
       if (!timeVaryingTopologyNote)
         return `allowed: 1 with ${title}, which needs the same neighbors in every round`
-      if (maxStaleRounds > 0)
+      if (maxStaleness > 0)
         return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
       // The mixing matrix must be symmetric: if a worker skips a round, it and each neighbor keep
       // the weight that they would have given each other.
@@ -224,13 +224,13 @@ export const communicationConstraints: Constraint[] = [
       'partition',
       'alpha',
       'sizeAlpha',
-      'shift',
+      'featureSkew',
       'topology',
       'aggregation',
       'dropRate',
       'participation',
       'speedRatio',
-      'defence',
+      'robustAggregation',
     ],
     (run) =>
       run.workers === 1 &&

@@ -1,6 +1,6 @@
 /*
  * A constraint names some settings, an action, and a function that says why it applies to a run.
- * For example, `dropIf('secretShare', (run) => run.secret === 'none' && 'there is no canary')`.
+ * For example, `dropIf('canaryShare', (run) => run.canary === 'none' && 'there is no canary')`.
  */
 
 import { algorithms } from '../../algorithms/index.ts'

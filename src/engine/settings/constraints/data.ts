@@ -9,7 +9,7 @@
 import { quoteValue } from '../../base/errors.ts'
 import { parseTableLayout } from '../../data/layout.ts'
 import { getOwnIndices } from '../../data/own-indices.ts'
-import { partitionNames } from '../../data/partition.ts'
+import { hasUnequalGroups, partitionNames } from '../../data/partition.ts'
 import { countAssignedExamples, findUserData, WHY_NO_CLIENTS } from '../../modalities/index.ts'
 import type { UserSetting } from '../../modalities/modality.ts'
 import { canHoldCanary } from '../../modalities/text-runs.ts'
@@ -19,7 +19,6 @@ import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { datasetsWithOwners } from '../fields/data.ts'
 import { countRunSteps } from '../fields/training.ts'
-import { getRunBehavior } from '../versions/behavior.ts'
 import {
   type CheckedRun,
   type Constraint,
@@ -50,9 +49,9 @@ const requiredWithClients = {
   participation: 1,
   speedRatio: 1,
   attack: 'none',
-  defence: 'none',
-  shift: 'none',
-  secret: 'none',
+  robustAggregation: 'none',
+  featureSkew: 'none',
+  canary: 'none',
 } as const
 const algorithmsWithSampling = listAlgorithmsWith('samplesWorkers')
 
@@ -97,15 +96,15 @@ export const dataConstraints: Constraint[] = [
       'allowed: what an earlier run of these tables has written. Leave it out, and the lab works it out',
   ),
   dropStrictlyIf(
-    'pictureSize',
+    'imageSize',
     (run) =>
-      !hasUserDataSetting(run, 'pictureSize') &&
+      !hasUserDataSetting(run, 'imageSize') &&
       'only own images are scaled, and not the images of other data sets',
   ),
   dropStrictlyIf(
     'imageStatistics',
     (run) =>
-      (!hasUserDataSetting(run, 'pictureSize') || run.modality.needsBackbone) &&
+      (!hasUserDataSetting(run, 'imageSize') || run.modality.needsBackbone) &&
       'they are for own images, without embeddings',
   ),
   refuseIf(
@@ -120,8 +119,9 @@ export const dataConstraints: Constraint[] = [
     (run) =>
       findUserData(run) &&
       !hasUserDataSetting(run, 'testImages') &&
-      `of own ${run.modality.nouns.data} ${getRunBehavior(run).keepsGivenSplit ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
+      `of own ${run.modality.nouns.data} up to a fifth is set aside to evaluate on, or the given test set is used whole`,
   ),
+  dropLenientlyIf('testSplit', (run) => !findUserData(run) && 'only your own data is split'),
   noteNoEffectIf(
     'testImages',
     (run) =>
@@ -208,6 +208,12 @@ export const dataConstraints: Constraint[] = [
       !['dirichlet', 'dirichlet-uneven'].includes(run.partition) &&
       `${run.formatWithValue('partition')} has no Dirichlet skew`,
   ),
+  dropLenientlyIf(
+    'dirichletGroups',
+    (run) =>
+      !hasUnequalGroups(run.partition, run.clients || run.workers) &&
+      'both values give this run the same shards',
+  ),
   noteNoEffectIf(
     'classesPerWorker',
     (run) => run.partition !== 'classes' && `it is for ${run.formatName('partition')} classes`,
@@ -219,43 +225,43 @@ export const dataConstraints: Constraint[] = [
       `${run.formatWithValue('partition')} has sizes of its own`,
   ),
   /**
-   * `shift` is feature skew. `whyNot` has the reason why a kind of data lacks a feature, or null.
+   * `whyNot` has the reason why a kind of data lacks a feature, or null.
    */
-  dropStrictlyIf('shift', ({ modality }) => modality.whyNot.featureSkew),
+  dropStrictlyIf('featureSkew', ({ modality }) => modality.whyNot.featureSkew),
   refuseIf(
-    'shift',
+    'featureSkew',
     (run) =>
-      run.shift !== 'none' &&
+      run.featureSkew !== 'none' &&
       run.modality.needsBackbone &&
       findUserData(run) &&
       'allowed with own images and the pretrained backbone: none; it sees them before they are divided',
   ),
   dropStrictlyIf(
-    'secret',
+    'canary',
     (run) =>
       !canHoldCanary(run.dataset) &&
       `only the texts of ${run.formatName('dataset')} speeches can contain a canary`,
   ),
   dropIf(
-    'secretShare',
-    (run) => run.secret === 'none' && `there is no ${run.formatName('secret')} to put into texts`,
+    'canaryShare',
+    (run) => run.canary === 'none' && `there is no ${run.formatName('canary')} to put into texts`,
   ),
   dropIf('augment', ({ modality }) =>
     modality.whyNot.pixelSettings?.concat(', so nothing is cropped or mirrored'),
   ),
   dropLenientlyIf(
-    ['cropBy', 'cropFill', 'mirroring'],
+    ['cropPadding', 'paddingMode', 'horizontalFlip'],
     (run) =>
       explainNonImageData(run) ??
       (!run.augment && `${run.formatWithValue('augment')} leaves images as they are`),
   ),
   noteNoEffectIf(
-    'cropFill',
-    (run) => run.cropBy === 0 && `${run.formatWithValue('cropBy')} adds no padding`,
+    'paddingMode',
+    (run) => run.cropPadding === 0 && `${run.formatWithValue('cropPadding')} adds no padding`,
   ),
 
   dropIf(
-    ['clientsPerRound', 'candidates', 'localEpochs', 'clipClients'],
+    ['clientsPerRound', 'candidates', 'localEpochs', 'clientClipNorm'],
     (run) => !usesClientSampling(run) && `it is for runs with ${run.formatName('clients')}`,
   ),
   dropStrictlyIf(
@@ -265,10 +271,10 @@ export const dataConstraints: Constraint[] = [
       `it is for runs with ${run.formatName('clients')}; others have steps or epochs`,
   ),
   dropStrictlyIf(
-    'clipClients',
+    'clientClipNorm',
     (run) =>
       findDifferentialPrivacy(run) &&
-      `differential privacy has a limit of its own, ${run.formatName('privacy.clip')}`,
+      `differential privacy has a limit of its own, ${run.formatName('privacy.dpClipNorm')}`,
   ),
   dropIf(
     'algorithm.localSteps',

@@ -9,23 +9,27 @@ import { findAlgorithm } from '../../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../../algorithms/types.ts'
 import { truncateText } from '../../base/errors.ts'
 import { getModality } from '../../modalities/index.ts'
-import { describeAllowedNames, didYouMean } from '../../text/near-names.ts'
-import { type ConfigIssue, createConfigIssue, type SettingNote } from '../errors.ts'
+import { didYouMean } from '../../text/near-names.ts'
+import {
+  type ConfigIssue,
+  createConfigIssue,
+  createUnknownValueIssue,
+  type SettingNote,
+} from '../errors.ts'
 import { settingNameByPath } from '../fields/index.ts'
 import { countRunSteps } from '../fields/training.ts'
 import type { MergedSettings } from '../layers.ts'
+import { explainOldName } from '../old-names.ts'
 import {
   choosableSettingNames,
   isChoosablePath,
+  isCompleteConfig,
   type SettingValues,
-  toDocumentedName,
+  toSettingName,
   toSettingPath,
 } from '../paths.ts'
 import { recipeNames } from '../recipes/named.ts'
-import type { ResolveOptions } from '../types.ts'
-import { toStandardValue } from '../versions/aliases.ts'
-import type { VersionRules } from '../versions/version-rules.ts'
-import { isCompleteConfig, versionSwitchConstraints } from '../versions/versions.ts'
+import type { ResolveContext } from '../types.ts'
 import { communicationConstraints } from './communication.ts'
 import type { CheckedRun, Constraint, ConstraintAction } from './constraint.ts'
 import { dataConstraints } from './data.ts'
@@ -47,16 +51,7 @@ const constraints: readonly Constraint[] = [
   ...trainingConstraints,
   ...communicationConstraints,
   ...protectionConstraints,
-  ...versionSwitchConstraints,
 ]
-
-interface CheckOptions extends ResolveOptions {
-  /** The settings that the user has given explicitly. */
-  choices: SettingValues
-  /** The part of `choices` that does not come from a configuration file. */
-  directChoices: SettingValues
-  versionRules: VersionRules
-}
 
 /** A setting that has no effect, or less effect than its name promises. */
 interface Finding {
@@ -77,9 +72,9 @@ interface FindingReport {
   conflict?: ConfigIssue
 }
 
-export function toCheckedRun(
+function toCheckedRun(
   { config, values }: Pick<MergedSettings, 'config' | 'values'>,
-  { formatName = toDocumentedName, isSimulated, detectedValues = {} }: ResolveOptions = {},
+  { formatName = toSettingName, isSimulated, detectedValues = {} }: ResolveContext,
 ): CheckedRun {
   return {
     ...config,
@@ -88,7 +83,7 @@ export function toCheckedRun(
     isSimulated,
     hasParent: 'parent' in detectedValues,
     formatName,
-    formatWithValue: (path) => `${formatName(path)} ${toStandardValue(path, values[path])}`,
+    formatWithValue: (path) => `${formatName(path)} ${values[path]}`,
   }
 }
 
@@ -99,7 +94,7 @@ export function toCheckedRun(
  */
 export function applyConstraints<Merged extends MergedSettings>(
   mergeWithout: (droppedPaths: ReadonlySet<string>) => Merged,
-  options: CheckOptions,
+  options: ResolveContext,
 ) {
   const beforeDropping = mergeWithout(new Set())
   const {
@@ -113,9 +108,9 @@ export function applyConstraints<Merged extends MergedSettings>(
   // One invalid value makes other settings look unused or refused, so only the first kind of error
   // that occurs is reported.
   const schemaIssues = isLenientFrontEnd(options) ? merged.issues : beforeDropping.issues
-  let issues = [...findUnknownNames(options.choices), ...schemaIssues]
+  let issues = [...findUnknownNames(options), ...schemaIssues]
   if (issues.length === 0) issues = reports.flatMap(({ error }) => error ?? [])
-  if (issues.length === 0) issues = findRefusals(run, merged, options.versionRules)
+  if (issues.length === 0) issues = findRefusals(run, merged)
 
   const notes = reports.flatMap(({ note }) => note ?? [])
   const conflicts = [...issues, ...reports.flatMap(({ conflict }) => conflict ?? [])]
@@ -129,9 +124,9 @@ export function applyConstraints<Merged extends MergedSettings>(
 function dropUnusedSettings<Merged extends MergedSettings>(
   beforeDropping: Merged,
   mergeWithout: (droppedPaths: ReadonlySet<string>) => Merged,
-  options: CheckOptions,
+  options: ResolveContext,
 ) {
-  const { choices, versionRules } = options
+  const { choices } = options
   const droppedPaths = new Set<string>()
   const actionByUnusedPath = new Map<string, ConstraintAction>()
   const findings: Finding[] = []
@@ -142,7 +137,7 @@ function dropUnusedSettings<Merged extends MergedSettings>(
     if (action !== 'warn') actionByUnusedPath.set(path, action)
   }
 
-  for (const constraint of [...versionRules.formerConstraints, ...constraints]) {
+  for (const constraint of constraints) {
     if (constraint.action === 'refuse') continue
     const reason = constraint.findReason(run)
     if (!reason) continue
@@ -150,7 +145,7 @@ function dropUnusedSettings<Merged extends MergedSettings>(
       (path) => !actionByUnusedPath.has(path),
     )
     for (const path of paths) addFinding(path, constraint.action, reason)
-    const pathsToDrop = paths.filter((path) => shouldDrop(constraint, path, merged, versionRules))
+    const pathsToDrop = paths.filter((path) => shouldDrop(constraint, path, merged, options))
     if (pathsToDrop.length === 0) continue
     for (const path of pathsToDrop) droppedPaths.add(path)
     merged = mergeWithout(droppedPaths)
@@ -176,15 +171,15 @@ function shouldDrop(
   constraint: Constraint,
   path: string,
   { config, layerValues, origins }: MergedSettings,
-  versionRules: VersionRules,
+  { frontEnd }: ResolveContext,
 ): boolean {
   if (constraint.action === 'noteNoEffect' || constraint.action === 'warn') return false
   const isFromRecipe = ['dataset', 'recipe'].includes(origins[path])
-  if (versionRules.keepsUnusedSetting(constraint) && !isFromRecipe) return false
+  if (frontEnd === 'internal' && !isFromRecipe) return false
   return path in layerValues && layerValues[path] !== findDefaultValue(config, path)
 }
 
-const isLenientFrontEnd = ({ frontEnd }: CheckOptions) =>
+const isLenientFrontEnd = ({ frontEnd }: ResolveContext) =>
   frontEnd === 'form' || frontEnd === 'sweep'
 
 /**
@@ -192,7 +187,7 @@ const isLenientFrontEnd = ({ frontEnd }: CheckOptions) =>
  * `ConstraintAction` says. Programs and files may name a setting that does not apply, as long as it
  * has its default.
  */
-function isError(action: ConstraintAction, options: CheckOptions, isDefault: boolean): boolean {
+function isError(action: ConstraintAction, options: ResolveContext, isDefault: boolean): boolean {
   if (options.frontEnd === 'flags') return action === 'dropStrictly' || action === 'drop'
   return action === 'dropStrictly' && !isLenientFrontEnd(options) && !isDefault
 }
@@ -200,11 +195,10 @@ function isError(action: ConstraintAction, options: CheckOptions, isDefault: boo
 /** Returns what to tell the user about a finding, or null if the user has not asked for its value. */
 function reportFinding(
   { path, action, reason, run, layerValues }: Finding,
-  options: CheckOptions,
+  options: ResolveContext,
 ): FindingReport | null {
-  const { choices, directChoices, file } = options
-  const valueChosenInFile = file?.origins[path] === 'user' ? layerValues[path] : undefined
-  const value = choices[path] ?? valueChosenInFile
+  const { choices, directChoices, fileValues = {} } = options
+  const value = choices[path] ?? (path in fileValues ? layerValues[path] : undefined)
   // The off value is the one that turns a setting's feature off. Choosing it is never worth a note.
   const offValue = findOffValue(path)
   if (value === undefined || value === offValue) return null
@@ -215,7 +209,7 @@ function reportFinding(
   const isDeliberate = path in choices && !isCompleteConfig(choices)
   if (!isDeliberate && (isDefault || action === 'warn')) return null
 
-  const valueText = truncateText(String(toStandardValue(path, value)))
+  const valueText = truncateText(String(value))
   if (path in directChoices && isError(action, options, isDefault)) {
     const remedy = offValue === undefined ? '' : `; allowed: ${offValue}`
     return { error: { field: path, message: `got ${valueText}, but ${reason}${remedy}` } }
@@ -245,29 +239,24 @@ function explainMissingHyperparameter(run: CheckedRun, path: string): string {
 const MAX_REPORTED_UNKNOWN_NAMES = 10
 
 /** Returns issues for an unknown recipe and for unknown settings. `usual` is the default recipe. */
-function findUnknownNames({ recipe = 'usual', ...choices }: SettingValues): ConfigIssue[] {
-  const unknownPaths = Object.keys(choices).filter((path) => !isChoosablePath(path))
+function findUnknownNames(options: ResolveContext): ConfigIssue[] {
+  const { choices, fileValues, formatName = toSettingName } = options
+  const { recipe = 'usual', ...values } = { ...fileValues, ...choices }
+  const unknownPaths = Object.keys(values).filter((path) => !isChoosablePath(path))
   const issues = unknownPaths.slice(0, MAX_REPORTED_UNKNOWN_NAMES).map((path) => ({
     field: truncateText(path),
-    message: `unknown field${didYouMean(path, choosableSettingNames)}`,
+    message:
+      explainOldName(path, formatName) ?? `unknown field${didYouMean(path, choosableSettingNames)}`,
   }))
   if (recipeNames.some((name) => name === recipe)) return issues
-  const standardNames = recipeNames.map((name) => toStandardValue('recipe', name))
-  return [
-    createConfigIssue('recipe', recipe, describeAllowedNames(recipe, standardNames)),
-    ...issues,
-  ]
+  return [createUnknownValueIssue('recipe', recipe, recipeNames), ...issues]
 }
 
 /** Returns the issues of the algorithm's own checks and of `refuse` constraints, one per setting. */
-function findRefusals(
-  run: CheckedRun,
-  { values, origins }: MergedSettings,
-  versionRules: VersionRules,
-): ConfigIssue[] {
+function findRefusals(run: CheckedRun, { values, origins }: MergedSettings): ConfigIssue[] {
   const algorithmIssues = run.algorithmDefinition.findProblems?.(run.algorithm) ?? []
   const reasonByPath = new Map(algorithmIssues.map(({ field, message }) => [field, message]))
-  for (const constraint of [...versionRules.formerConstraints, ...constraints]) {
+  for (const constraint of constraints) {
     if (constraint.action !== 'refuse') continue
     const path = toSettingPath(constraint.settings[0])
     if (reasonByPath.has(path)) continue

@@ -1,5 +1,5 @@
 /*
- * Constraints on Byzantine attacks, robust aggregation (the setting `defence`), secure aggregation
+ * Constraints on Byzantine attacks, robust aggregation (the setting `robustAggregation`), secure aggregation
  * and differential privacy. Each names settings, and has a function that returns the reason why it
  * applies to a run, or a falsy value. constraint.ts explains the actions.
  */
@@ -27,7 +27,7 @@ import {
 } from './constraint.ts'
 
 const hasAttack = (run: CheckedRun) => run.attack !== 'none'
-const hasRobustAggregation = (run: CheckedRun) => run.defence !== 'none'
+const hasRobustAggregation = (run: CheckedRun) => run.robustAggregation !== 'none'
 const isGossip = (run: CheckedRun) => run.algorithmDefinition.partners === 'neighbors'
 const usesSecureAggregation = (run: CheckedRun) =>
   hasSecureAggregation(run) && !usesClientSampling(run)
@@ -41,7 +41,7 @@ const explainNoCommunication = ({ algorithmDefinition }: CheckedRun) =>
  */
 const mustWithstandAttackers = (run: CheckedRun) =>
   hasRobustAggregation(run) &&
-  run.defendAgainst === 'attackers' &&
+  run.byzantineBound === 'attackers' &&
   (!isGossip(run) || robustTopologies.includes(run.topology))
 const explainNeedForAllNeighbors = (run: CheckedRun, allowedValue: number) =>
   mustWithstandAttackers(run) &&
@@ -85,7 +85,7 @@ export const protectionConstraints: Constraint[] = [
   refuseIf(
     'attack',
     ({ attack, dataset, modality: { whyNot } }) =>
-      attack === 'wrong-labels' &&
+      attack === 'label-flip' &&
       whyNot.labelFlip &&
       `allowed with ${dataset}: all but label-flip; ${whyNot.labelFlip}`,
   ),
@@ -95,23 +95,24 @@ export const protectionConstraints: Constraint[] = [
     (run) =>
       !hasAttack(run) &&
       !hasRobustAggregation(run) &&
-      `it is for runs with ${run.formatName('attack')} or ${run.formatName('defence')}`,
+      `it is for runs with ${run.formatName('attack')} or ${run.formatName('robustAggregation')}`,
   ),
   noteNoEffectIf(
-    'defendAgainst',
-    (run) => !hasRobustAggregation(run) && `it is for runs with ${run.formatName('defence')}`,
+    'byzantineBound',
+    (run) =>
+      !hasRobustAggregation(run) && `it is for runs with ${run.formatName('robustAggregation')}`,
   ),
   warnIf(
-    ['attackers', 'defendAgainst'],
+    ['attackers', 'byzantineBound'],
     (run) =>
       !hasAttack(run) &&
-      run.defence === 'median' &&
+      run.robustAggregation === 'median' &&
       'the median is the same for any number of attackers, so this only decides whether a run may begin',
   ),
   warnIf(
-    'defence',
+    'robustAggregation',
     (run) =>
-      run.defence === 'median' &&
+      run.robustAggregation === 'median' &&
       usesCompressor(run) &&
       'ratio' in run.compressor &&
       run.compressor.id !== 'block' &&
@@ -133,11 +134,11 @@ export const protectionConstraints: Constraint[] = [
     'all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
   ),
   refuseWithSecureAggregation(
-    'defence',
+    'robustAggregation',
     hasRobustAggregation,
     'none. Robust aggregation compares what single workers send, which masks hide',
   ),
-  refuseIf('defence', (run) => {
+  refuseIf('robustAggregation', (run) => {
     const { title, whyNoRobustAggregation: reason } = run.algorithmDefinition
     return (
       hasRobustAggregation(run) &&

@@ -2,7 +2,7 @@
  * Constraints on the model, its optimizer, the length of a run and its evaluations. Each names
  * settings, and has a function that returns the reason why it applies to a run, or a falsy value.
  * To drop a setting is to reset it to its default; constraint.ts says for which front ends that is
- * an error. `startFrom: 'photos'` is the stored name of the pretrained backbone.
+ * an error.
  */
 
 import { getEffectiveOptimizer, stepsPerRound } from '../../algorithms/index.ts'
@@ -71,7 +71,7 @@ export const trainingConstraints: Constraint[] = [
       explainNonImageData(run) &&
       `an imported model learns from images, and this run has ${run.modality.title}`,
   ),
-  ...(['whitening', 'identityStart'] as const).map((name) =>
+  ...(['whitening', 'identityInit'] as const).map((name) =>
     refuseIf(
       name,
       (run) =>
@@ -95,7 +95,7 @@ export const trainingConstraints: Constraint[] = [
       run.modality.needsBackbone && 'the rows of the pretrained backbone have no pixels to whiten',
   ),
   dropIf(
-    ['whitening', 'identityStart', 'testViews', 'biasRate', 'ownModelTests'],
+    ['whitening', 'identityInit', 'testTimeAugmentation', 'biasRate', 'ownModelTests'],
     explainNonImageData,
   ),
   dropIf(
@@ -112,12 +112,12 @@ export const trainingConstraints: Constraint[] = [
   dropStrictlyIf(
     'startFrom',
     (run) =>
-      run.startFrom !== 'photos' && !canStartFromCifarWeights(run) && NO_CIFAR_WEIGHTS_REASON,
+      run.startFrom !== 'backbone' && !canStartFromCifarWeights(run) && NO_CIFAR_WEIGHTS_REASON,
   ),
   refuseIf(
     'startFrom',
     ({ startFrom, dataset, modality: { whyNot } }) =>
-      startFrom === 'photos' &&
+      startFrom === 'backbone' &&
       whyNot.backbone &&
       `allowed with ${dataset}: scratch; ${whyNot.backbone}`,
   ),
@@ -242,9 +242,9 @@ export const trainingConstraints: Constraint[] = [
       'allowed with clients: 0, because it takes a round of everybody for each layer',
   ),
   warnIf(
-    'identityStart',
+    'identityInit',
     (run) =>
-      run.identityStart &&
+      run.identityInit &&
       modelLacksLayer(run, (layer) => layer.op === 'conv' && layer.weight.shape[0] === 3) &&
       `${run.formatWithValue('model')} has no 3x3 convolutions`,
   ),
@@ -315,7 +315,7 @@ function tryBuildOwnLayers(run: RunConfig): Model | string | null {
   )
 }
 
-export const hasOwnLayersWithoutBatchNorm = (run: RunConfig): boolean =>
+const hasOwnLayersWithoutBatchNorm = (run: RunConfig): boolean =>
   run.model === 'own-layers' && !(tryBuildOwnLayers(run) as Model).batchNormScope
 
 /** Returns the function's result, or the message of the `LabError` that it throws. */
@@ -351,3 +351,6 @@ function explainInvalidTensorGroup(group: Group, run: RunConfig): string | null 
     ? null
     : 'allowed: a choice that leaves a tensor shared. To share nothing, take the algorithm local'
 }
+
+export const freezesBatchNorm = (run: RunConfig): boolean =>
+  run.freezeBatchNorm > 0 && !hasOwnLayersWithoutBatchNorm(run)

@@ -77,7 +77,7 @@ export const clientSettings = {
     help: 'How many times a client goes through its images in a round',
     label: 'Local epochs',
   },
-  clipClients: {
+  clientClipNorm: {
     schema: z.number().min(0).max(1e6).default(0),
     help: 'Clipping norm of a client’s update in a round: larger updates are scaled down to it, and those that are not finite do not count; 0: no limit, and one such client ends the run',
     label: 'Clipping norm of clients',

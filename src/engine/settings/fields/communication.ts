@@ -41,7 +41,7 @@ export const communicationSettings = {
     help: 'Send dense vectors as 16-bit values instead of 32-bit: half the bytes, slightly rounded',
     label: '16-bit values',
   },
-  maxStaleRounds: {
+  maxStaleness: {
     schema: z.int().min(0).max(16).default(0),
     help: 'Asynchronous gossip with bounded staleness: how many rounds old a vector from a neighbor may be before gossip waits for a new one; 0 always waits, and is exact',
     label: 'Max. staleness',

@@ -1,7 +1,4 @@
-/*
- * The settings for a run's data, and for its partition into one shard for each worker or client.
- * The keys are stored names, some of which users know by an alias (../versions/aliases.ts).
- */
+/* The settings for a run's data, and for its partition into one shard for each worker or client. */
 
 import { z } from 'zod'
 import { ownDatasets } from '../../data/dataset.ts'
@@ -12,12 +9,8 @@ import {
   parseImageStatistics,
 } from '../../data/own-format.ts'
 import { parseOwnIndices } from '../../data/own-indices.ts'
-import {
-  hasSmallUnevenShards,
-  hasUnequalGroups,
-  MIN_ALPHA,
-  partitionNames,
-} from '../../data/partition.ts'
+import { dirichletGroupNames, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
+import { testSplitNames } from '../../data/provenance.ts'
 import { publishedDatasetNames, publishedDatasets } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
 import { findCanaryProblem } from '../../protection/canary.ts'
@@ -43,29 +36,6 @@ export const datasetsWithOwners: readonly string[] = [
   'speeches',
   ...ownDatasets,
 ]
-
-/** The settings that decide whether `drawVersion` changes the random draw of shards and clients. */
-export interface DrawSettings {
-  partition: string
-  sizeAlpha: number
-  trainImages: number
-  heldOutImages: number
-  workers: number
-  clients: number
-  /**
-   * The number of clients that are asked for their loss, from which a round's clients are chosen.
-   */
-  candidates: number
-}
-
-/** Whether `drawVersion` 5 gives a run other shards or clients than 4. */
-export const differsFromDrawVersion4 = (run: DrawSettings): boolean =>
-  (run.clients > 0 && run.candidates > 0) ||
-  hasSmallUnevenShards(run, (run.trainImages - run.heldOutImages) / (run.clients || run.workers))
-
-/** Whether `drawVersion` 6 gives a run other shards than 5. */
-export const needsBalancedGroups = (run: DrawSettings): boolean =>
-  hasUnequalGroups(run.partition, run.clients || run.workers)
 
 /** The longest JSON in the setting `table`. It is enough for 1,000 columns with long names. */
 const MAX_TABLE_LAYOUT_LENGTH = 300_000
@@ -101,7 +71,7 @@ export const dataSettings = {
     schema: z.string().max(MAX_TABLE_LAYOUT_LENGTH).default(''),
     help: 'The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables',
   },
-  pictureSize: {
+  imageSize: {
     schema: z.int().min(MIN_IMAGE_SIZE).max(MAX_IMAGE_SIZE).default(32),
     help: 'Width and height in pixels to which your own images are scaled. An imported model brings its own. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long',
     unit: 'pixels',
@@ -122,13 +92,13 @@ export const dataSettings = {
   },
   trainImages: {
     schema: z.int().min(10).max(MAX_TRAIN_IMAGES).default(10_000),
-    help: 'Number of training examples, divided among the workers. Your own are repeated to reach this number',
+    help: 'Number of training examples, divided among the workers; all 50,000 of CIFAR unless given. Your own are repeated to reach this number',
     label: 'Training set',
     unit: 'images',
   },
   testImages: {
     schema: z.int().min(10).max(MAX_TEST_IMAGES).default(500),
-    help: 'Number of test examples',
+    help: 'Number of test examples; all 10,000 of CIFAR unless given, or a sample if they would add more than a quarter to the run',
     label: 'Test set',
     unit: 'images',
   },
@@ -164,24 +134,25 @@ export const dataSettings = {
     help: 'Quantity skew, as the Dirichlet parameter of the number of examples: with 1, some workers have ten times as many as others; 0: all have the same number',
     label: 'α of shard sizes',
   },
-  drawVersion: {
-    schema: z.literal([4, 5, 6]).default(5),
-    help: 'How shards and clients are drawn. 6: a Dirichlet partition is drawn in groups of about equal size; new runs take it where that makes a difference. 5: in groups of ten, as published, so that the last of 11 workers gets an IID shard. 4: also, shards of up to ten images are equally large, and clients with many images are asked for their loss no more often than others',
-    label: 'Drawn as in version',
-    isForOldRuns: true,
+  dirichletGroups: {
+    schema: z.enum(dirichletGroupNames).default('balanced'),
+    help: 'A Dirichlet partition is drawn in groups of at most ten workers. balanced: the groups are about equally large. tens: all but the last have ten, as published, so that the last of 11 workers gets an IID shard',
+    label: 'Dirichlet groups',
+    offValue: 'balanced',
   },
-  pipelineVersion: {
-    schema: z.literal([5, 6, 7]).default(6),
-    help: 'How your own data is read, scaled and split. 7: a test set that the files give is kept; new runs take it if there is one. 6: all examples are split anew. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split',
-    label: 'Data prepared as in version',
-    isForOldRuns: true,
+  testSplit: {
+    schema: z.enum(testSplitNames).default('auto'),
+    help: 'Which of your own examples are the test set. auto: those that the files give, or else a fifth, with duplicates on one side. pooled: a fifth of all, also if the files give a test set. ungrouped: the same, but duplicates may be on both sides, which makes results too good; it is for continuing stored runs',
+    label: 'Test split',
+    offValue: 'auto',
+    isHiddenAtDefault: true,
   },
-  shift: {
+  featureSkew: {
     schema: z.enum(shiftNames).default('none'),
     help: 'Feature skew: how the images of each worker look different from those of the others, although their classes are the same',
     label: 'Feature skew',
   },
-  secret: {
+  canary: {
     schema: z
       .string()
       .trim()
@@ -192,7 +163,7 @@ export const dataSettings = {
     help: 'A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting',
     label: 'Canary of the first worker',
   },
-  secretShare: {
+  canaryShare: {
     schema: z.number().positive().max(1).default(0.1),
     help: 'Share of the first worker’s passages that contain the canary, if there is one',
   },

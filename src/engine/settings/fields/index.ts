@@ -50,7 +50,13 @@ export const runConfigSchema = z.strictObject(
   ) as Schemas,
 )
 
-export type RunConfig = Required<z.output<typeof runConfigSchema>>
+export type RunConfig = Required<z.output<typeof runConfigSchema>> & {
+  /**
+   * Set on a stored run that the trainer of an earlier release began, if today's may compute other
+   * bits. It is no setting: a run that is continued keeps it, and a new one never has it.
+   */
+  earlierTrainer?: true
+}
 export type RunConfigInput = z.input<typeof runConfigSchema>
 
 /** A single value of the configuration: a setting, or a hyperparameter of one. */

@@ -25,11 +25,7 @@ export const listModelsForData = (run: DataChoice): readonly ModelName[] => getM
 export const canModelLearnFrom = (model: string, run: DataChoice): boolean =>
   listModelsForData(run).some((name) => name === model)
 
-/**
- * The values of `startFrom`. `photos` means the pretrained backbone, and users know it as
- * `backbone`.
- */
-const startFromValues = ['cifar10', 'scratch', 'photos'] as const
+const startFromValues = ['cifar10', 'scratch', 'backbone'] as const
 
 /** The models for which weights trained on CIFAR-10 are available. */
 const modelsWithCifarWeights: readonly string[] = ['cnn']
@@ -37,7 +33,7 @@ const modelsWithCifarWeights: readonly string[] = ['cnn']
 interface CifarWeightsSettings {
   dataset: string
   model: string
-  pictureSize: number
+  imageSize: number
   imageStatistics: string
   whitening: boolean
 }
@@ -48,20 +44,20 @@ interface CifarWeightsSettings {
 export const canStartFromCifarWeights = ({
   dataset,
   model,
-  pictureSize,
+  imageSize,
   imageStatistics,
   whitening,
 }: CifarWeightsSettings): boolean =>
   dataset === 'own' &&
   modelsWithCifarWeights.includes(model) &&
-  pictureSize === ownImageSizes[0] &&
+  imageSize === ownImageSizes[0] &&
   imageStatistics === 'cifar10' &&
   !whitening
 
 /** Returns the options that modify a model's architecture, initialization or loss. */
 export function getModelExtras(run: {
   whitening: boolean
-  identityStart: boolean
+  identityInit: boolean
   biasRate: number
   labelSmoothing: number
   table?: string
@@ -72,7 +68,7 @@ export function getModelExtras(run: {
     ...(run.model === 'own-layers' && { layers: run.layers }),
     ...getHeadOptions(parseTableLayout(run.table)),
     ...(run.whitening && { whitening: true }),
-    ...(run.identityStart && { identity: true }),
+    ...(run.identityInit && { identity: true }),
     ...(run.biasRate !== 1 && { biasRate: run.biasRate }),
     ...(run.labelSmoothing > 0 &&
       !getHeadOptions(parseTableLayout(run.table)).regression && {
@@ -85,7 +81,7 @@ export function getModelExtras(run: {
 type ArchitectureSettings = Parameters<typeof getModelExtras>[0] & {
   dataset: (typeof datasetNames)[number]
   classNames: string[]
-  pictureSize: number
+  imageSize: number
   startFrom?: (typeof startFromValues)[number]
 }
 
@@ -128,7 +124,7 @@ export const modelSettings = {
     help: 'Patch whitening: a first layer that decorrelates neighboring pixels. It is not trained: workers average the second moments of their pixels before they start, and no image is sent',
     label: 'Whiten images',
   },
-  identityStart: {
+  identityInit: {
     schema: z.boolean().default(false),
     help: 'Identity (Dirac) initialization: 3x3 convolutions begin by passing on their input, instead of mixing it at random',
     label: 'Identity initialization',

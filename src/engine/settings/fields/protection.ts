@@ -21,14 +21,14 @@ export const protectionSettings = {
     schema: z.int().min(1).max(31).default(1),
     help: 'Number of Byzantine workers; they are the last ones. Robust aggregation expects as many, even if nobody attacks',
   },
-  defence: {
+  robustAggregation: {
     schema: z.enum(robustAggregationNames).default('none'),
     help: 'Robust aggregation: how workers combine vectors, so that a few Byzantine ones cannot do much harm',
   },
-  defendAgainst: {
+  byzantineBound: {
     schema: z.enum(byzantineBoundNames).default('attackers'),
-    help: 'How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked, as in runs of earlier versions',
-    isForOldRuns: true,
+    help: 'How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked',
+    isHiddenAtDefault: true,
   },
   privacy: {
     schema: privacySchema.prefault({ id: 'none' }),
@@ -50,6 +50,6 @@ export const protectionSettings = {
       .default(''),
     help: 'The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file',
     offValue: '',
-    isForOldRuns: true,
+    isHiddenAtDefault: true,
   },
 } satisfies Record<string, Setting>

@@ -23,11 +23,8 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   suggestions?: readonly string[]
   /** Whether the form always shows it. All other settings are behind “Advanced”. */
   isBasic?: boolean
-  /**
-   * Whether the setting exists only to reproduce runs of earlier releases. The form hides it at its
-   * default.
-   */
-  isForOldRuns?: true
+  /** Whether the form hides it at its default, because the lab or a stored run sets it. */
+  isHiddenAtDefault?: true
   /**
    * The value that turns the setting off, unless that is a default of 0, false or none. This value
    * never gets a note that it has no effect.

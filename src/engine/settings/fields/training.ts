@@ -1,7 +1,4 @@
-/*
- * The settings for a run's length, its local training, its evaluations and its compute backend. The
- * keys are stored names, some of which users know by an alias (../versions/aliases.ts).
- */
+/* The settings for a run's length, its local training, its evaluations and its compute backend. */
 
 import { z } from 'zod'
 import { backendNames } from '../../backends/types.ts'
@@ -82,7 +79,7 @@ export const trainingSettings = {
     schema: z.boolean().default(false),
     help: 'A room sets this when it stores a list in batchSizes, so that a run with the same settings on other devices measures them again',
     label: 'Batches were measured',
-    isForOldRuns: true,
+    isHiddenAtDefault: true,
   },
   learningRate: {
     isBasic: true,
@@ -94,12 +91,6 @@ export const trainingSettings = {
     help: 'Local optimizer: how each worker gets from a gradient to its next model. sgd: with the momentum of the algorithm, if it has one. Others take its place: SGD with a momentum of its own; Adam or AdamW, whose steps hardly depend on the size of the gradients; or Muon, which also makes the steps of matrices orthogonal, with AdamW (muon) or with SGD (muon-sgd) for the other weights',
     label: 'Local optimizer',
     offValue: 'sgd',
-  },
-  trainerVersion: {
-    schema: z.literal([6, 7, 8, 9]).default(7),
-    help: '6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently. 9: train as 8, with cheaper evaluations',
-    label: 'Trainer as in version',
-    isForOldRuns: true,
   },
   schedule: {
     schema: z.enum(['constant', 'cosine', 'step', 'triangle', 'linear']).default('constant'),
@@ -161,18 +152,18 @@ export const trainingSettings = {
     label: 'Crop and flip',
     offValue: false,
   },
-  cropBy: {
+  cropPadding: {
     schema: z.int().min(0).max(8).default(4),
     help: 'By how many pixels images are shifted at most',
     group: 'Data',
     unit: 'pixels',
   },
-  cropFill: {
+  paddingMode: {
     schema: z.enum(['black', 'reflection']).default('black'),
     help: 'Padding of the random crop. With whitened images, black would look like the sharpest of all edges',
     group: 'Data',
   },
-  mirroring: {
+  horizontalFlip: {
     schema: z.enum(['random', 'alternate', 'none']).default('random'),
     help: 'Horizontal flips. random: each image with probability 0.5. alternate: each in every second epoch, so that no two epochs in a row show it the same way. none: for classes that differ by left and right',
     group: 'Data',
@@ -186,6 +177,12 @@ export const trainingSettings = {
     schema: z.boolean().default(false),
     help: 'Also evaluate at step 0 and densely at first. Every evaluation then tests the averaged model, and all but the last take only 200 to 2,000 examples',
   },
+  interimTestImages: {
+    schema: z.int().min(0).max(1_000_000).default(0),
+    help: 'On how many of the test examples the evaluations before the last one test; 0: on all',
+    label: 'Test before the end on',
+    unit: 'images',
+  },
   splitLocalTests: {
     schema: z.boolean().default(false),
     help: 'Each worker tests its local model on another part of the test examples, so that their mean and the averaged model are measured on the same examples. ownModelTests is then the smallest size of a part',
@@ -197,7 +194,7 @@ export const trainingSettings = {
     label: 'Test local models on',
     unit: 'images',
   },
-  testViews: {
+  testTimeAugmentation: {
     schema: z.literal(viewCounts).default(1),
     help: 'Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test',
     label: 'Test-time augmentation',

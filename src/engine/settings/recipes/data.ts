@@ -15,9 +15,8 @@ import { MAX_WORKERS } from '../fields/communication.ts'
 import { canStartFromCifarWeights, listModelsForData } from '../fields/model.ts'
 import { countRunSteps } from '../fields/training.ts'
 import type { SettingsLayer } from '../layers.ts'
-import { parseChoices } from '../paths.ts'
+import { isCompleteConfig, parseChoices } from '../paths.ts'
 import type { UserDataFacts } from '../types.ts'
-import { isCompleteConfig, usesLegacyPipeline } from '../versions/versions.ts'
 import { countEpochExamples } from './epoch.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 import { buildTableDpRecipe, buildTableMlpRecipe, buildTableRecipe } from './tables.ts'
@@ -36,13 +35,12 @@ const createDatasetLayer = (values: object, omissionNote?: string): SettingsLaye
 })
 
 export function suggestForData(input: StageInput): StageLayers {
-  const { run, data, layerValues, versionRules } = input
+  const { run, data, layerValues } = input
   const dataset = data ? modalities[data.modality].userData.dataset : run.dataset
   const layers: StageLayers = []
   const [defaultModel] = listModelsForData({ ...run, dataset })
   if (defaultModel !== run.model) layers.push(createDatasetLayer({ model: defaultModel }))
-  if (isText(dataset) && versionRules.recipesFollowChoices)
-    layers.push(...suggestForText(dataset, input))
+  if (isText(dataset)) layers.push(...suggestForText(dataset, input))
   if (!data) return layers
 
   const hasWorkerPerOwner =
@@ -54,9 +52,6 @@ export function suggestForData(input: StageInput): StageLayers {
     classNames: data.classNames,
     workers,
     trainImages: countEpochExamples(data.count, workers, run.batchSize, data.hasTestSet),
-    // Version 7 of the data pipeline keeps the test set that the user's files have.
-    ...(data.hasTestSet && { pipelineVersion: 7 }),
-    ...versionRules.getFormerImageSettings(input, workers),
   })
   return [...layers, userDataLayer]
 }
@@ -67,21 +62,19 @@ export function suggestForData(input: StageInput): StageLayers {
  * epsilon would not cover the measurement.
  */
 export function suggestImageFormat(input: StageInput): StageLayers {
-  const { run, choices, data, versionRules, frontEnd } = input
-  if (run.dataset !== 'own' || !versionRules.adaptsImageFormat) return []
+  const { run, choices, data, frontEnd } = input
+  if (run.dataset !== 'own') return []
   if (frontEnd === 'internal' || isCompleteConfig(choices)) return []
 
   const layers: SettingsLayer[] = []
   const [inputSize] = findImportedInputShape(run.layers) ?? []
   if (inputSize !== undefined) {
-    const pictureSize = Math.max(MIN_IMAGE_SIZE, Math.min(inputSize, MAX_IMAGE_SIZE))
-    layers.push({ origin: 'model', values: { pictureSize } })
+    const imageSize = Math.max(MIN_IMAGE_SIZE, Math.min(inputSize, MAX_IMAGE_SIZE))
+    layers.push({ origin: 'model', values: { imageSize } })
   }
   const isPretrained =
     usesBackbone(run) || (canStartFromCifarWeights(run) && choices.startFrom !== 'scratch')
-  // Commands of earlier releases that name no model get `cnn-tiny`, and must keep their results.
-  const keepsFormerResults = run.model === 'cnn-tiny' || usesLegacyPipeline(run)
-  if (!keepsFormerResults && !isPretrained && !findDifferentialPrivacy(run))
+  if (!isPretrained && !findDifferentialPrivacy(run))
     layers.push(createDatasetLayer({ imageStatistics: data?.imageStatistics ?? 'auto' }))
   return layers
 }
@@ -89,28 +82,24 @@ export function suggestImageFormat(input: StageInput): StageLayers {
 function suggestForTables(
   data: UserDataFacts & { modality: 'tabular' },
   workers: number,
-  { run, layerValues, versionRules }: StageInput,
+  { run, layerValues }: StageInput,
 ): StageLayers {
   const { layout } = data
   const { privacy, ...tableRecipe } = buildTableRecipe(layout, workers)
   const batchSize = 'batchSize' in layerValues ? run.batchSize : Number(tableRecipe.batchSize)
-  // A layout without a version is from the legacy pipeline, whose epoch ignores the chosen batch.
-  const trainImages = layout.version
-    ? countEpochExamples(layout.rows, workers, batchSize)
-    : Number(tableRecipe.trainImages)
+  const trainImages = countEpochExamples(layout.rows, workers, batchSize)
   const stepsFromEpochs = Math.round(run.epochs * Math.floor(trainImages / workers / batchSize))
   const chosenSteps = stepsFromEpochs || ('steps' in layerValues ? run.steps : undefined)
   const smallestShardRows = Math.min(data.minRows, layout.rows / workers)
-  const replacesAlgorithm = versionRules.replacesTableAlgorithm && 'algorithm.id' in layerValues
   const hasChosenPrivacy = 'privacy.id' in layerValues || 'secureAggregation' in layerValues
   // Secure aggregation works with pairwise masks, which need Web Crypto (`canMask`).
-  const usesSecureAggregation = data.canMask && privacy?.id === 'masks' && !hasChosenPrivacy
+  const usesSecureAggregation =
+    data.canMask && privacy?.id === 'secure-aggregation' && !hasChosenPrivacy
   return [
     usesSecureAggregation &&
       createDatasetLayer({ secureAggregation: true }, NO_SECURE_AGGREGATION_NOTE),
     createDatasetLayer({
       ...tableRecipe,
-      ...(replacesAlgorithm && { algorithm: undefined }),
       ...(run.model === 'mlp-ple' &&
         buildTableMlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),
       ...(findDifferentialPrivacy(run) &&
@@ -161,8 +150,8 @@ function suggestForText(dataset: string, { run, layerValues }: StageInput): Stag
 }
 
 /** Suggests AdamW with its learning rate and warm-up, because transformers need an adaptive optimizer. */
-export function suggestTextOptimizer({ run, layerValues, versionRules }: StageInput): StageLayers {
-  if (!isText(run.dataset) || !versionRules.recipesFollowChoices) return []
+export function suggestTextOptimizer({ run, layerValues }: StageInput): StageLayers {
+  if (!isText(run.dataset)) return []
   const canChooseOptimizer =
     findAlgorithm(run.algorithm)?.takesOptimizer && !('optimizer.id' in layerValues)
   if (!canChooseOptimizer && !optimizers[getEffectiveOptimizer(run).id].isAdaptive) return []

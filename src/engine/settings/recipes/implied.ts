@@ -9,16 +9,13 @@ import type { StageInput, StageLayers } from './stage.ts'
  * Lets the user's `steps` replace the `epochs` of a recipe or file, and turns compression on if the
  * user asks for fewer than 32 bits per value.
  */
-export function deriveFromChoices({ run, choices, versionRules }: StageInput): StageLayers {
+export function deriveFromChoices({ run, choices }: StageInput): StageLayers {
   const layers: SettingsLayer[] = []
   if ('steps' in choices && !('epochs' in choices) && run.epochs > 0)
     layers.push({ origin: 'implied', values: { epochs: 0 } })
 
   const needsCompression =
-    versionRules.recipesFollowChoices &&
-    Number(choices.valueBits) < 32 &&
-    !('compressUpdates' in choices) &&
-    !run.compressUpdates
+    Number(choices.valueBits) < 32 && !('compressUpdates' in choices) && !run.compressUpdates
   if (needsCompression && findAlgorithm(run.algorithm)?.compressible) {
     const hasChosenCompressor = Object.keys(choices).some(
       (path) => settingNameByPath.get(path) === 'compressor',
@@ -39,9 +36,9 @@ export function deriveFromChoices({ run, choices, versionRules }: StageInput): S
  * If a recipe tests local models on fewer examples to save time, gives each worker another part of
  * the test set, so that together they still cover all of it.
  */
-export function suggestSplitLocalTests({ versionRules, run, choices }: StageInput): StageLayers {
+export function suggestSplitLocalTests({ run, choices }: StageInput): StageLayers {
   const isLimitedByRecipe =
     !('ownModelTests' in choices) && (run.ownModelTests > 0 || run.quickEvaluations)
-  if (!versionRules.splitsLocalTests || !isLimitedByRecipe) return []
+  if (!isLimitedByRecipe) return []
   return [{ origin: 'dataset', values: { splitLocalTests: true } }]
 }

@@ -4,6 +4,8 @@
  */
 
 import { type MergedSettings, mergeLayers, type SettingsLayer } from '../layers.ts'
+import type { ResolveContext } from '../types.ts'
+import { suggestCifarTestSet, suggestCifarTrainingSet } from './cifar.ts'
 import { suggestForData, suggestImageFormat, suggestTextOptimizer } from './data.ts'
 import { deriveFromChoices, suggestSplitLocalTests } from './implied.ts'
 import { suggestForModel } from './model.ts'
@@ -13,8 +15,7 @@ import {
   suggestRecipeTuning,
 } from './named-stages.ts'
 import { deriveTrainImagesFromIndices, deriveWorkersFromFiles } from './own-files.ts'
-import type { RecipeContext, RecipeStage } from './stage.ts'
-import { selectNewestBehavior, suggestVersionDefaults, warnOfUnequalGroups } from './versions.ts'
+import type { RecipeStage } from './stage.ts'
 import { suggestBatchSizesBySpeed, suggestForWorkerCount } from './workers.ts'
 
 /**
@@ -26,6 +27,7 @@ const stages: readonly RecipeStage[] = [
   suggestRecipeChoices,
   deriveWorkersFromFiles,
   suggestForData,
+  suggestCifarTrainingSet,
   suggestTextOptimizer,
   suggestRecipeTuning,
   deriveFromChoices,
@@ -35,10 +37,8 @@ const stages: readonly RecipeStage[] = [
   suggestBatchSizesBySpeed,
   deriveTrainImagesFromIndices,
   suggestRecipeEvaluations,
+  suggestCifarTestSet,
   suggestSplitLocalTests,
-  suggestVersionDefaults,
-  selectNewestBehavior,
-  warnOfUnequalGroups,
 ]
 
 interface Exclusions {
@@ -51,7 +51,7 @@ interface Exclusions {
 /** Adds the layers of all stages to the user's layers, and merges them. */
 export function mergeWithRecipes(
   userLayers: readonly SettingsLayer[],
-  context: RecipeContext,
+  context: ResolveContext,
   { droppedPaths, omittedLayers }: Exclusions,
 ): MergedSettings & { layers: SettingsLayer[] } {
   const layers = [...userLayers]

@@ -4,7 +4,7 @@ import { algorithms } from '../../algorithms/index.ts'
 import { modalities } from '../../modalities/index.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { parseRunConfig, resolveConfig } from '../resolve.ts'
-import { resolveStored, toStoredConfig } from '../versions/stored.ts'
+import { resolveStored, toStoredConfig } from '../stored.ts'
 import { modelsWithRecipe } from './model.ts'
 
 const recipeIn = ({
@@ -164,7 +164,7 @@ it('turns whitening off with privacy or the user’s own data, because it shares
   const whitens = (settings: object) =>
     parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
   expect(whitens({})).toBe(true)
-  for (const id of ['noise', 'masks', 'masks-and-noise'])
+  for (const id of ['noise', 'masks', 'secure-aggregation-and-dp'])
     expect(whitens({ privacy: { id } }), id).toBe(false)
   expect(whitens({ dataset: 'own', classNames: ['cat', 'dog'] })).toBe(false)
 })

@@ -5,11 +5,10 @@
  *
  * The values were tuned on held-out training images of CIFAR-10; docs/guides/resnet-vit.md has the
  * trials. They are defaults, so changing one after a release begins a new version of the settings
- * (../versions).
+ * (../migrate.ts).
  */
 
 import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
-import { cifarFormats } from '../../data/sets/cifar-formats.ts'
 import { getDataTraits } from '../../modalities/data-traits.ts'
 import { getModality } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
@@ -20,6 +19,8 @@ import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import type { SettingsLayer } from '../layers.ts'
+import type { SettingValues } from '../paths.ts'
+import { CIFAR_TRAIN_IMAGES, isCifar, LOCAL_TEST_IMAGES } from './cifar.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
 type Recipe = Partial<RunConfig>
@@ -40,14 +41,14 @@ type ModelRecipe = { common: Recipe & { batchSize: number }; onCifar?: Recipe } 
 const shortRunSettings = {
   whitening: true,
   schedule: 'triangle',
-  mirroring: 'alternate',
-  cropBy: 2,
-  cropFill: 'reflection',
+  horizontalFlip: 'alternate',
+  cropPadding: 2,
+  paddingMode: 'reflection',
 } as const
 
 const resnetSettings = {
   ...shortRunSettings,
-  identityStart: true,
+  identityInit: true,
   labelSmoothing: 0.1,
   batchSize: 16,
   weightDecay: 0.0005,
@@ -93,9 +94,9 @@ const vitRecipe: ModelRecipe = {
  * The settings that make the CNNs of Jordan's paper train fast. The named recipe `fast` also
  * applies them to models that have no recipe.
  */
-export const fastCnnSettings = {
+const fastCnnSettings = {
   ...shortRunSettings,
-  identityStart: true,
+  identityInit: true,
   biasRate: 64,
   labelSmoothing: 0.2,
   weightDecay: 0.00133,
@@ -124,7 +125,7 @@ const pretrainedRecipe: ModelRecipe = {
   common: {
     schedule: 'triangle',
     batchSize: 16,
-    cropBy: 0,
+    cropPadding: 0,
     weightDecay: 0,
     clipNorm: 1,
     preferInt16: true,
@@ -166,7 +167,7 @@ function findImportedModelRecipe(graphJson: string): ModelRecipe {
   const similarRecipe = hasOperation('attention') ? vitRecipe : resnetRecipe
   return {
     ...similarRecipe,
-    common: { ...similarRecipe.common, whitening: false, identityStart: false },
+    common: { ...similarRecipe.common, whitening: false, identityInit: false },
   }
 }
 
@@ -182,8 +183,8 @@ const modelsWithoutNormalization: readonly unknown[] = [
 ] satisfies ModelName[]
 
 /**
- * By model and algorithm, the learning rates that held-out trials on all of CIFAR-10 chose for
- * version 7, where they differ from the rate of the optimizer's family.
+ * By model and algorithm, the learning rates that held-out trials on all of CIFAR-10 chose,
+ * where they differ from the rate of the optimizer's family.
  */
 const cifarLearningRates: Partial<Record<ModelName, Partial<Record<string, number>>>> = {
   'resnet20-bn': { gmc: 0.32, 'gmc-plus': 0.32, 'gt-muon': 0.03 },
@@ -200,7 +201,6 @@ function getCifarTuning({ model, algorithm }: RunConfig): Recipe {
 
 export const modelsWithRecipe = Object.keys(recipeByModel) as ModelName[]
 
-const CIFAR_IMAGES = 50_000
 /**
  * The largest batch that a recipe suggests for a run on little data, where a larger one might not
  * fit into a shard. It equals the schema's default.
@@ -213,23 +213,20 @@ const MAX_BATCH_OF_SMALL_SHARDS = 32
 const IMAGES_PER_EVALUATION = 1_600
 
 /**
- * Returns up to three layers of settings: the size and length of a run on all of CIFAR, the model's
+ * Returns up to three layers of settings: the length of a run on all of CIFAR, the model's
  * recipe, and the learning rate of an algorithm that needs another one than momentum SGD. A layer
  * is a set of values, whose `origin` decides its priority. In the input, `choices` are the user's
  * own values, `layerValues` those of the layers so far, and `run` the configuration that results
  * from these.
  */
 export function suggestForModel(input: StageInput): StageLayers {
-  const { run, layerValues, choices, versionRules } = input
-  if (!versionRules.hasModelRecipes(choices)) return []
-  const modelRecipe = findModelRecipe(input)
+  const { run, choices } = input
+  const modelRecipe = findModelRecipe(run, choices)
   if (!modelRecipe) return suggestWithoutModelRecipe(input)
-  // A run with fewer images, or with client sampling, keeps the default size and length.
+  // A run with fewer images, or with client sampling, keeps the default length.
   const isWholeCifar =
-    run.dataset in cifarFormats &&
-    (layerValues.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES &&
-    !usesClientSampling(run)
-  const cifarTuning = isWholeCifar && versionRules.hasCifarTuning ? getCifarTuning(run) : {}
+    isCifar(run) && run.trainImages === CIFAR_TRAIN_IMAGES && !usesClientSampling(run)
+  const cifarTuning = isWholeCifar ? getCifarTuning(run) : {}
   const recipe = { ...modelRecipe.common, ...modelRecipe[getOptimizerFamily(run)], ...cifarTuning }
   // A named recipe also brings its model's recipe, which then overrides a configuration file.
   const hasNamedRecipe = (choices.recipe ?? 'usual') !== 'usual'
@@ -237,7 +234,7 @@ export function suggestForModel(input: StageInput): StageLayers {
 
   const layers: SettingsLayer[] = []
   if (isWholeCifar) {
-    const values = getCifarRunSize(input, modelRecipe.onCifar ?? {}, recipe.batchSize)
+    const values = getCifarRunLength(input, modelRecipe.onCifar ?? {}, recipe.batchSize)
     layers.push({ origin: 'dataset', values })
   }
   layers.push({
@@ -255,7 +252,10 @@ export function suggestForModel(input: StageInput): StageLayers {
   return layers
 }
 
-function findModelRecipe({ run, choices }: StageInput): ModelRecipe | undefined {
+export const hasModelRecipe = (run: RunConfig, choices: SettingValues): boolean =>
+  findModelRecipe(run, choices) !== undefined
+
+function findModelRecipe(run: RunConfig, choices: SettingValues): ModelRecipe | undefined {
   if (isImported(run)) return findImportedModelRecipe(run.layers)
   if (recipeByModel[run.model]) return recipeByModel[run.model]
   const unsupportedReasons = getModality(run).whyNot
@@ -264,15 +264,14 @@ function findModelRecipe({ run, choices }: StageInput): ModelRecipe | undefined 
 }
 
 /** Overrides the schema's defaults only where the optimizer or algorithm would not learn with them. */
-function suggestWithoutModelRecipe({ run, versionRules, data }: StageInput): SettingsLayer[] {
+function suggestWithoutModelRecipe({ run, data }: StageInput): SettingsLayer[] {
   const usesAdam = ['adam', 'adamw'].includes(getOptimizerFamily(run))
   if (modelsWithoutNormalization.includes(run.model) && usesAdam)
     return [{ origin: 'model', values: { learningRate: 0.001 } }]
   const algorithmRecipe = findAlgorithm(run.algorithm.id)?.recipe
   // The learning rate for tables follows from their columns (tables.ts).
   if (!algorithmRecipe || data?.modality === 'tabular') return []
-  const formerValues = versionRules.formerAlgorithmRecipes[run.algorithm.id]
-  return [{ origin: 'algorithm', values: { ...algorithmRecipe.plain, ...formerValues } }]
+  return [{ origin: 'algorithm', values: { ...algorithmRecipe.plain } }]
 }
 
 /** Returns the settings of a recipe that apply to this run. The others keep their defaults. */
@@ -285,9 +284,9 @@ function keepApplicableSettings(
     batchSize,
     whitening,
     biasRate,
-    cropBy,
-    cropFill,
-    mirroring,
+    cropPadding,
+    paddingMode,
+    horizontalFlip,
     calibrationImages,
     preferInt16,
     ...unconditionalSettings
@@ -303,30 +302,22 @@ function keepApplicableSettings(
     ...(isWholeCifar && !findDifferentialPrivacy(run) && communicates && { calibrationImages }),
     ...(!optimizers[getEffectiveOptimizer(run).id].isAdaptive && { biasRate }),
     ...(run.backend === 'auto' && { preferInt16 }),
-    ...(run.augment && { cropBy, cropFill, mirroring }),
+    ...(run.augment && { cropPadding, paddingMode, horizontalFlip }),
   }
 }
 
-/** Returns the data sizes of a run on all of CIFAR, and its length unless `steps` is given. */
-function getCifarRunSize(
-  { layerValues, choices, versionRules }: StageInput,
+/** Returns the length and the evaluations of a run on all of CIFAR, unless `steps` is given. */
+function getCifarRunLength(
+  { layerValues }: StageInput,
   modelOverrides: Recipe,
   batchSize: number,
 ): Recipe {
   const {
     epochs = 1,
     evaluateEvery = IMAGES_PER_EVALUATION / batchSize,
-    ownModelTests = 250,
+    ownModelTests = LOCAL_TEST_IMAGES,
   } = modelOverrides
-  const dataSizes = { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests }
-  if ('steps' in layerValues) return dataSizes
-  const evaluatesBetweenRounds = versionRules.recipesFollowChoices && !('evaluateEvery' in choices)
-  return {
-    ...dataSizes,
-    epochs,
-    evaluateEvery,
-    ...(evaluatesBetweenRounds && { evaluateBetweenRounds: true }),
-  }
+  return 'steps' in layerValues ? { ownModelTests } : { ownModelTests, epochs, evaluateEvery }
 }
 
 /** Returns the family of the run's optimizer. SGD counts as `momentum` if the algorithm adds that. */

@@ -7,12 +7,9 @@ import { findAlgorithm } from '../../algorithms/index.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { countRunSteps } from '../fields/training.ts'
 import type { SettingsLayer } from '../layers.ts'
-import { parseChoices, toDocumentedName } from '../paths.ts'
+import { parseChoices, toSettingName } from '../paths.ts'
 import { type NamedRecipe, namedRecipes, recipeNames } from './named.ts'
 import type { StageInput, StageLayers } from './stage.ts'
-
-/** The size of CIFAR-10's test set. */
-const DEFAULT_TEST_IMAGES = 10_000
 
 const createRecipeLayer = (values: object, omissionNote?: string): SettingsLayer => ({
   origin: 'recipe',
@@ -20,17 +17,16 @@ const createRecipeLayer = (values: object, omissionNote?: string): SettingsLayer
   omissionNote,
 })
 
-/** Returns the run's named recipe as its version defines it, or an empty one. */
-export function findNamedRecipe({ choices, file, versionRules }: StageInput): Partial<NamedRecipe> {
-  // `photos` is the stored name of both the pretrained backbone and the linear-probe recipe.
+/** Returns the run's named recipe, or an empty one. */
+export function findNamedRecipe(input: StageInput): Partial<NamedRecipe> {
+  const { choices, fileValues, frontEnd } = input
   const impliesLinearProbe =
-    choices.startFrom === 'photos' &&
-    versionRules.backboneHasRecipe &&
-    file?.config.startFrom !== 'photos'
-  const chosenName = choices.recipe ?? (impliesLinearProbe ? 'photos' : undefined)
+    choices.startFrom === 'backbone' &&
+    fileValues?.startFrom !== 'backbone' &&
+    frontEnd !== 'internal'
+  const chosenName = choices.recipe ?? (impliesLinearProbe ? 'linear-probe' : undefined)
   const name = recipeNames.find((recipeName) => recipeName === chosenName)
-  if (!name) return {}
-  return versionRules.formerNamedRecipes[name] ?? namedRecipes[name]
+  return name ? namedRecipes[name] : {}
 }
 
 /** Whether a run has the model and the algorithm for which its recipe was tuned. */
@@ -55,30 +51,27 @@ export function suggestRecipeChoices(input: StageInput): StageLayers {
  * length.
  */
 export function suggestRecipeEvaluations(input: StageInput): StageLayers {
-  const { run, choices, versionRules } = input
+  const { run, choices } = input
   const { evaluationCount } = findNamedRecipe(input)
   if (evaluationCount === undefined) return []
   // A user who says when to evaluate gets exactly those evaluations.
   const hasChosenEvaluations = 'evaluateEvery' in choices || 'evaluateAveraged' in choices
-  const usesQuickEvaluations = versionRules.usesQuickEvaluations && !hasChosenEvaluations
   const values = {
     evaluateEvery: Math.ceil(countRunSteps(run) / evaluationCount),
-    ...(usesQuickEvaluations && { quickEvaluations: true }),
+    ...(!hasChosenEvaluations && { quickEvaluations: true }),
   }
   return [{ origin: 'recipe', values }]
 }
 
-/** Applies the parts of the recipe that depend on the run's data set, model and algorithm. */
+/** Applies the parts of the recipe that depend on the run's model and algorithm. */
 export function suggestRecipeTuning(input: StageInput): StageLayers {
-  const { run, choices, formatName = toDocumentedName } = input
+  const { run, choices, formatName = toSettingName } = input
   const recipe = findNamedRecipe(input)
   const layers: SettingsLayer[] = []
   const addLayer = (values: object | undefined, omissionNote?: string) => {
     if (values) layers.push(createRecipeLayer(values, omissionNote))
   }
 
-  if (run.dataset === recipe.choices?.dataset)
-    addLayer({ testImages: recipe.choices.testImages ?? DEFAULT_TEST_IMAGES })
   if (run.algorithm.id === recipe.choices?.algorithm?.id) addLayer(recipe.forOwnAlgorithm)
   if (isRecipeTunedFor(recipe, run)) {
     addLayer(recipe.tuning)

@@ -59,7 +59,6 @@ const nonIidCifarChoices = {
   dataset: 'cifar10',
   algorithm: { id: 'gt-muon' },
   alpha: 0.1,
-  evaluateBetweenRounds: true,
 } as const
 
 const resnetRecipeBase = {
@@ -167,12 +166,11 @@ export const namedRecipes = {
     tuning: sparseSignTuning,
     optionalSettings: { calibrationImages: 512, whitening: true },
   },
-  // `photos` is the stored name of the recipe `linear-probe`. With the default data sizes,
-  // computing the embeddings would take a quarter of an hour.
-  photos: {
+  // With all of a data set, computing the embeddings would take an hour.
+  'linear-probe': {
     title: 'Linear probe',
     help: 'a linear head on a pretrained backbone, which starting from the backbone also chooses',
-    choices: { startFrom: 'photos', model: 'logistic', trainImages: 800, testImages: 200 },
+    choices: { startFrom: 'backbone', model: 'logistic', trainImages: 800, testImages: 200 },
   },
 } satisfies Record<string, NamedRecipe>
 

@@ -6,17 +6,9 @@
 import type { RunConfig } from '../fields/index.ts'
 import type { SettingsLayer } from '../layers.ts'
 import type { SettingValues } from '../paths.ts'
-import type { ResolveOptions } from '../types.ts'
-import type { VersionRules } from '../versions/version-rules.ts'
+import type { ResolveContext } from '../types.ts'
 
-/** The part of a stage's input that is the same for all stages. */
-export interface RecipeContext extends ResolveOptions {
-  /** The settings that the user has given explicitly. */
-  choices: SettingValues
-  versionRules: VersionRules
-}
-
-export interface StageInput extends RecipeContext {
+export interface StageInput extends ResolveContext {
   /** The configuration that results from the layers so far. */
   run: RunConfig
   /** The values that the layers so far have set, without the schema's defaults. */

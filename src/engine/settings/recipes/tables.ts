@@ -44,14 +44,13 @@ export function buildTableRecipe(layout: TableLayout | null, workers: number): R
   return {
     dataset: 'own-table',
     table: layout ? JSON.stringify(layout) : '',
-    /** A layout without a version comes from the earlier pipeline. */
-    ...(layout && !layout.version && { pipelineVersion: 5 }),
+    // The models that have a layout without a version were split in this way.
+    ...(layout && !layout.version && { testSplit: 'ungrouped' }),
     partition: 'owners',
     model: 'logistic',
     // FedAvgM weighs workers by their number of rows, so that every row counts the same.
     algorithm: { id: 'fedavgm', localSteps, outerBeta },
-    /** `masks` is secure aggregation. */
-    privacy: { id: workers >= MIN_SECURE_AGGREGATION_WORKERS ? 'masks' : 'none' },
+    privacy: { id: workers >= MIN_SECURE_AGGREGATION_WORKERS ? 'secure-aggregation' : 'none' },
     workers,
     batchSize,
     trainImages: countEpochExamples(layout?.rows ?? 0, workers, batchSize),
@@ -119,7 +118,7 @@ export function buildTableDpRecipe(
     steps,
     evaluateEvery: Math.ceil(steps / 10),
     learningRate: 0.1,
-    privacy: { clip: 1, noise: noiseMultiplier },
+    privacy: { dpClipNorm: 1, noiseMultiplier: noiseMultiplier },
   }
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { listNoteTexts, parseRunConfig, resolveConfig, tryResolveConfig } from '../resolve.ts'
-import { resolveScripted, resolveStored, toStoredConfig } from '../versions/stored.ts'
+import { resolveScripted, resolveStored, toStoredConfig } from '../stored.ts'
 
 const main = { recipe: 'cifar10-resnet20', workers: 16 }
 const today = {
@@ -80,7 +80,7 @@ describe('a recipe that adapts to the number of workers', () => {
     const others = [
       { participation: 0.5 },
       { dropRate: 0.1 },
-      { defence: 'median' },
+      { robustAggregation: 'median' },
       { secureAggregation: true },
       { clients: 100 },
     ]

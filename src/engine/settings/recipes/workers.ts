@@ -14,7 +14,7 @@ import type { SettingNote } from '../errors.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { countRunSteps } from '../fields/training.ts'
-import { toDocumentedName } from '../paths.ts'
+import { toSettingName } from '../paths.ts'
 import { findNamedRecipe, isRecipeTunedFor, isShortRun } from './named-stages.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
@@ -63,7 +63,7 @@ function divideGlobalBatch(tunedBatchSize: number, growth: number, workers: numb
  * `above` names an origin that it overrides.
  */
 export function suggestForWorkerCount(input: StageInput): StageLayers {
-  const { run, versionRules, getSuggestedConfig } = input
+  const { run, getSuggestedConfig } = input
   const recipe = findNamedRecipe(input)
   const usesGtMuon = run.algorithm.id === 'gt-muon'
   const adaptsToWorkers = recipe.adaptsToWorkers || (isImported(run) && usesGtMuon)
@@ -92,7 +92,7 @@ export function suggestForWorkerCount(input: StageInput): StageLayers {
     {
       origin: 'workers',
       above: recipe.adaptsToWorkers ? undefined : 'algorithm',
-      values: versionRules.adaptsToWorkers ? values : {},
+      values,
       findWarnings: (finalRun) => warnOfPoorScaling(finalRun, values, input),
     },
   ]
@@ -100,7 +100,7 @@ export function suggestForWorkerCount(input: StageInput): StageLayers {
 
 /** Lets the room give stragglers smaller batches (../batch-sizes.ts). */
 export function suggestBatchSizesBySpeed(input: StageInput): StageLayers {
-  if (!findNamedRecipe(input).adaptsToWorkers || !input.versionRules.adaptsToWorkers) return []
+  if (!findNamedRecipe(input).adaptsToWorkers) return []
   const needsEqualBatches = Boolean(explainEqualBatches(input.run))
   if (needsEqualBatches) return []
   return [{ origin: 'recipe', above: 'algorithm', values: { batchSizes: 'by-speed' } }]
@@ -113,7 +113,7 @@ export function suggestBatchSizesBySpeed(input: StageInput): StageLayers {
 function allowsKautzGraph(run: RunConfig): boolean {
   return (
     run.participation === 1 &&
-    run.defence === 'none' &&
+    run.robustAggregation === 'none' &&
     findAlgorithm(run.algorithm)?.topologies?.names.includes('kautz') !== false
   )
 }
@@ -122,7 +122,7 @@ function allowsKautzGraph(run: RunConfig): boolean {
 function warnOfPoorScaling(
   run: RunConfig,
   suggestion: { batchSize: number; topology?: string },
-  { formatName = toDocumentedName }: StageInput,
+  { formatName = toSettingName }: StageInput,
 ): SettingNote[] {
   const causes = {
     topology: findPartnerKind(run) === 'neighbors' && explainSlowMixing(run),

@@ -63,7 +63,7 @@ it('becomes a lesson that fits a link and preserves every configuration, except 
 it('says the oldest version in which it means the same, so that earlier releases open it', () => {
   const [first] = composition.steps
   expect(toLessonInput({ ...composition, steps: [first] }).version).toBe(3)
-  const defended = { label: '', config: parseRunConfig({ defence: 'median' }) }
+  const defended = { label: '', config: parseRunConfig({ robustAggregation: 'median' }) }
   expect(
     toLessonInput({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version,
   ).toBe(4)

@@ -19,8 +19,8 @@ import {
   listTrialConfigs,
 } from '../../../app/api/lessons.ts'
 import {
+  CONFIG_VERSION,
   filterValues,
-  findConfigVersion,
   findDifferingPaths,
   parseChoices,
   type RunConfig,
@@ -239,7 +239,7 @@ export function toLessonInput({
     audience || steps.some(({ others: preservedFields }) => preservedFields?.charts)
       ? MIN_VERSION_FOR_AUDIENCE
       : 0,
-    ...steps.flatMap(({ runs }) => runs.map(({ config }) => findConfigVersion(config))),
+    CONFIG_VERSION,
   )
   return {
     version,
@@ -268,7 +268,7 @@ function toLessonStep(
   version: number,
 ): LessonInput['steps'][number] {
   const [firstRun] = runs
-  const stepSettings = findOverrides(firstRun.config, {}, version)
+  const stepSettings = findOverrides(firstRun.config, {})
   const questionList = splitAndTrim(questions, /\n/)
   return {
     ...preservedFields,
@@ -282,7 +282,7 @@ function toLessonStep(
     ...((runs.length > 1 || firstRun.label !== '') && {
       trials: runs.map(({ label, config, isDraft }) => ({
         label,
-        config: findOverrides(config, stepSettings, version),
+        config: findOverrides(config, stepSettings),
         ...(isDraft && { isDraft }),
       })),
     }),
@@ -302,10 +302,9 @@ const splitAndTrim = (text: string, separator: RegExp) =>
 function findOverrides(
   config: RunConfig,
   baseSettings: SettingValues,
-  version: number,
   overrides: SettingValues = {},
 ): SettingValues {
-  const { values } = tryResolveConfig(parseChoices({ ...baseSettings, ...overrides }), { version })
+  const { values } = tryResolveConfig(parseChoices({ ...baseSettings, ...overrides }))
   const differingNames = findDifferingPaths(parseChoices(config), values).map(
     (path) => path.split('.')[0],
   )
@@ -313,7 +312,6 @@ function findOverrides(
   return findOverrides(
     config,
     baseSettings,
-    version,
     filterValues(config, (name) => name in overrides || differingNames.includes(name)),
   )
 }

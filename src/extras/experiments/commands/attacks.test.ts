@@ -30,14 +30,14 @@ it('fills the table run by run, and reuses the results in its file', {
     const first = JSON.parse(await readFile(out, 'utf8'))
     expect(first).toMatchObject({
       schema: 'tabswarm/attacks/1',
-      cells: [{ algorithm: 'd-sum', defence: 'none', attack: 'none', attackers: 0 }],
+      cells: [{ algorithm: 'd-sum', robustAggregation: 'none', attack: 'none', attackers: 0 }],
     })
     // If the second command repeated this run, it would replace the number.
     first.cells[0].accuracy = { mean: 0.987, worst: 0.9 }
     // In older tables, a trimmed mean cuts a fixed share.
     first.cells.push({
       ...first.cells[0],
-      defence: 'trimmed-mean',
+      robustAggregation: 'trimmed-mean',
       accuracy: { mean: 0.123, worst: 0.1 },
     })
     // Tables of version 1 lack what came later.
@@ -69,7 +69,7 @@ it('reports invalid settings before the first run starts', async () => {
     /attackers: got 2; allowed: fewer than half of the 3 workers/,
   )
   await expect(lab('--defences', 'krum')).rejects.toThrow(
-    /defence: got "krum"; allowed here: none, .* A worker combines 3 vectors/,
+    /robustAggregation: got "krum"; allowed here: none, .* A worker combines 3 vectors/,
   )
   await expect(lab('--attackers', 'some')).rejects.toThrow(
     /--attackers: got "some"; allowed: whole numbers/,

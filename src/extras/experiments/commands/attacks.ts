@@ -8,8 +8,6 @@ import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { AliasedOption, addValueAliases } from '../../../cli/flags/aliased-option.ts'
-import { addDefaultsFlag, printChangedDefaults } from '../../../cli/flags/config-flags.ts'
 import {
   acceptListOf,
   createNumberParser,
@@ -29,7 +27,6 @@ import {
   algorithms,
   attackNames,
   type Backend,
-  CONFIG_VERSION,
   chooseBackend,
   findAlgorithm,
   isSameConfig,
@@ -43,22 +40,19 @@ import {
   type StoredConfig,
   topologyNames,
   toStoredConfig,
-  tryResolveConfig,
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../../own-data/loader/index.ts'
 
 interface Flags extends Pick<RunConfig, 'topology' | 'attackers' | 'workers' | 'steps' | 'seed'> {
   algorithms: string[]
   attacks: string[]
-  /** the robust aggregation rules, from `--aggregators` */
-  defences: string[]
-  /** the version of the algorithms' default settings */
-  defaults?: number
+  /** the robust aggregation rules */
+  aggregators: string[]
   out: string
 }
 
 /** One run of the table. */
-interface AttackedRun extends Pick<RunConfig, 'defence' | 'attack'> {
+interface AttackedRun extends Pick<RunConfig, 'robustAggregation' | 'attack'> {
   algorithm: string
   /** 0 without an attack */
   attackers: number
@@ -111,18 +105,14 @@ export function attacksCommand(): Command {
       ).default(['d-sum', 'gt-dsum', 'gmc'], 'd-sum,gt-dsum,gmc'),
     )
     .addOption(
-      addValueAliases(
-        'attack',
-        acceptListOf(new Option('--attacks <list>', 'which, with commas'), realAttacks),
-      ).default(realAttacks, realAttacks.join()),
+      acceptListOf(new Option('--attacks <list>', 'which, with commas'), realAttacks).default(
+        realAttacks,
+        realAttacks.join(),
+      ),
     )
     .addOption(
       acceptListOf(
-        new AliasedOption(
-          'defences',
-          '--aggregators <list>',
-          'robust aggregation rules, with commas',
-        ),
+        new Option('--aggregators <list>', 'robust aggregation rules, with commas'),
         robustAggregationNames,
       ).default([...defaultAggregators], defaultAggregators.join()),
     )
@@ -155,25 +145,18 @@ export function attacksCommand(): Command {
       'where the table goes, run by run; what an earlier one of the same settings has is taken from there',
       resolveDefaultPath('results/attacks.json'),
     )
-  return addDefaultsFlag(command).action(async (flags: Flags) => {
+  return command.action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
     const config = resolveStored({ ...sharedSettings, topology, workers, steps, seed }).config
     const earlierTable = await readEarlierTable(flags.out, config)
-    const defaultsVersion =
-      flags.defaults ?? (earlierTable ? (earlierTable.defaults ?? 1) : CONFIG_VERSION)
     const plannedCells = listCells(flags)
     // Refuses settings that cannot run before the first run begins.
-    for (const cell of plannedCells) resolveCellConfig(config, cell, defaultsVersion)
-    if (!flags.defaults && !earlierTable)
-      for (const id of flags.algorithms)
-        printChangedDefaults(tryResolveConfig({ 'algorithm.id': id }, { frontEnd: 'flags' }))
+    for (const cell of plannedCells) resolveCellConfig(config, cell)
     await makeResultsFolder(path.dirname(flags.out))
-    const cells =
-      earlierTable && (earlierTable.defaults ?? 1) === defaultsVersion ? earlierTable.cells : []
+    const cells = earlierTable?.cells ?? []
     const table: AttackTable = {
       schema: SCHEMA,
       config: toStoredConfig(config),
-      defaults: defaultsVersion,
       cells,
     }
     const signal = createInterruptSignal()
@@ -186,11 +169,7 @@ export function attacksCommand(): Command {
         i / plannedCells.length,
         `${i + 1} of ${plannedCells.length}: ${describeCell(cell)}`,
       )
-      const accuracy = await measureAccuracy(
-        resolveCellConfig(config, cell, defaultsVersion),
-        backend,
-        signal,
-      )
+      const accuracy = await measureAccuracy(resolveCellConfig(config, cell), backend, signal)
       if (signal.aborted) break
       table.cells.push({ ...cell, accuracy })
       await writeFileAtomically(flags.out, formatJsonFile(table))
@@ -209,14 +188,16 @@ export function attacksCommand(): Command {
 
 type PlannedCell = Omit<AttackedRun, 'accuracy'>
 
-function listCells({ algorithms, attacks, defences, attackers }: Flags): PlannedCell[] {
+function listCells({ algorithms, attacks, aggregators, attackers }: Flags): PlannedCell[] {
   const attackerCounts = Array.from({ length: attackers }, (_, i) => i + 1)
   const attackVariants = attacks.flatMap((attack) =>
     attackerCounts.map((attackers) => ({ attack, attackers })),
   )
   return algorithms.flatMap((algorithm) =>
     [{ attack: 'none', attackers: 0 }, ...attackVariants].flatMap((attackSettings) =>
-      defences.map((defence) => ({ algorithm, defence, ...attackSettings }) as PlannedCell),
+      aggregators.map(
+        (robustAggregation) => ({ algorithm, robustAggregation, ...attackSettings }) as PlannedCell,
+      ),
     ),
   )
 }
@@ -227,16 +208,17 @@ function listCells({ algorithms, attacks, defences, attackers }: Flags): Planned
  */
 function resolveCellConfig(
   config: RunConfig,
-  { algorithm, defence, attack, attackers }: PlannedCell,
-  defaultsVersion: number,
+  { algorithm, robustAggregation, attack, attackers }: PlannedCell,
 ): RunConfig {
-  // `defendAgainst` and `trainerVersion` are left out, so that they are resolved anew for each
-  // cell.
-  const { defendAgainst, trainerVersion, ...shared } = config
-  return resolveConfig(
-    { ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) },
-    { version: defaultsVersion },
-  ).config
+  // `byzantineBound` is left out, so that it is resolved anew for each cell.
+  const { byzantineBound, ...shared } = config
+  return resolveConfig({
+    ...shared,
+    algorithm,
+    robustAggregation,
+    attack,
+    attackers: Math.max(1, attackers),
+  }).config
 }
 
 /**
@@ -277,19 +259,19 @@ async function measureAccuracy(
 
 const isSameCell = (a: PlannedCell, b: PlannedCell) =>
   a.algorithm === b.algorithm &&
-  a.defence === b.defence &&
+  a.robustAggregation === b.robustAggregation &&
   a.attack === b.attack &&
   a.attackers === b.attackers
 
-const describeCell = ({ algorithm, defence, attack, attackers }: PlannedCell) =>
-  `${algorithm}, ${attackers === 0 ? 'no attack' : `${attackers} x ${attack}`}, aggregator ${defence}`
+const describeCell = ({ algorithm, robustAggregation, attack, attackers }: PlannedCell) =>
+  `${algorithm}, ${attackers === 0 ? 'no attack' : `${attackers} x ${attack}`}, aggregator ${robustAggregation}`
 
 /**
  * Formats the table as Markdown, with a row for each algorithm and attack, and a column for each
  * defense.
  */
 function formatTable(cells: AttackedRun[]): string {
-  const defences = [...new Set(cells.map(({ defence }) => defence))]
+  const aggregators = [...new Set(cells.map(({ robustAggregation }) => robustAggregation))]
   const rows = new Map<string, AttackedRun[]>()
   for (const cell of cells) {
     const { title } = findAlgorithm(cell.algorithm) ?? {}
@@ -301,11 +283,11 @@ function formatTable(cells: AttackedRun[]): string {
     return cell.accuracy ? `${(100 * cell.accuracy.mean).toFixed(0)} %` : 'diverged'
   }
   return [
-    `| method | attack | attackers | ${defences.join(' | ')} |`,
-    `| --- | --- | --- |${' --- |'.repeat(defences.length)}`,
+    `| method | attack | attackers | ${aggregators.join(' | ')} |`,
+    `| --- | --- | --- |${' --- |'.repeat(aggregators.length)}`,
     ...[...rows].map(
       ([name, rowCells]) =>
-        `| ${name} | ${defences.map((defence) => formatCell(rowCells.find((cell) => cell.defence === defence))).join(' | ')} |`,
+        `| ${name} | ${aggregators.map((robustAggregation) => formatCell(rowCells.find((cell) => cell.robustAggregation === robustAggregation))).join(' | ')} |`,
     ),
   ].join('\n')
 }

@@ -7,7 +7,6 @@
 
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
-import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
 import {
   acceptOneOf,
   createNameParser,
@@ -49,7 +48,7 @@ interface PaperFlags extends MachineFlags {
   scale: Scale
   seeds?: number
   /** the value of `--max-seeds` */
-  mostSeeds?: number
+  maxSeeds?: number
   out: string
   /** a folder with summaries of finished runs, which are not computed again */
   known?: string
@@ -85,8 +84,7 @@ export function paperCommand(): Command {
       createPositiveIntegerParser('--seeds'),
     )
     .addOption(
-      new AliasedOption(
-        'mostSeeds',
+      new Option(
         '--max-seeds <number>',
         'add runs where a comparison is not decided, up to this many; default: --seeds, or those of the claim’s design, or 4 at minutes, 12 at night, 6 at full',
       ).argParser(createPositiveIntegerParser('--max-seeds')),
@@ -148,13 +146,13 @@ export function paperCommand(): Command {
 }
 
 /** Returns how many seeds each row starts with, and how many an undecided comparison may get. */
-function countSeeds(claim: Claim, { scale, seeds, mostSeeds }: PaperFlags) {
+function countSeeds(claim: Claim, { scale, seeds, maxSeeds }: PaperFlags) {
   const defaultSeedCounts = getDefaultSeedCounts(claim, scale)
   const initialCount =
-    seeds ?? Math.min(defaultSeedCounts.first, mostSeeds ?? Number.POSITIVE_INFINITY)
+    seeds ?? Math.min(defaultSeedCounts.first, maxSeeds ?? Number.POSITIVE_INFINITY)
   return {
     initialCount,
-    maxCount: Math.max(initialCount, mostSeeds ?? seeds ?? defaultSeedCounts.most),
+    maxCount: Math.max(initialCount, maxSeeds ?? seeds ?? defaultSeedCounts.most),
   }
 }
 

@@ -25,7 +25,7 @@ import { readSweepResults } from './report/files.ts'
 import { listReportedMethods } from './report/page.ts'
 import { ArtifactTransfer } from './sweep/artifact-transfer.ts'
 import { openServer } from './sweep/database.ts'
-import { findDefaultsVersion, planSweepInFolder } from './sweep/defaults.ts'
+import { planSweepInFolder } from './sweep/defaults.ts'
 import { describeDryRun } from './sweep/estimate.ts'
 import { type Job, SweepQueue } from './sweep/queue.ts'
 import { readSweepFile } from './sweep/read.ts'
@@ -86,7 +86,7 @@ export function sweepCommand(): Command {
         },
       ])
     const folder = flags.out ?? resolveDefaultPath(path.join('results', sweepFile.name))
-    const sweep = await attachUserData(sweepFile, await findDefaultsVersion(folder, sweepFile))
+    const sweep = await attachUserData(sweepFile)
     const plan = await planSweepInFolder(folder, sweep)
     for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])]))
       process.stderr.write(`${note}\n`)

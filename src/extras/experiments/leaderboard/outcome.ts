@@ -65,9 +65,9 @@ export function listIrreproducibleSettings(config: RunConfig): ConfigIssue[] {
       'simd or int16, which give bitwise equal results on every machine',
     ),
     ...issueIf(
-      config.maxStaleRounds > 0,
-      'maxStaleRounds',
-      config.maxStaleRounds,
+      config.maxStaleness > 0,
+      'maxStaleness',
+      config.maxStaleness,
       '0, because what comes late depends on timing',
     ),
     ...issueIf(

@@ -176,11 +176,11 @@ describe('a record', () => {
       fieldsOf({ workers: summary.workers.map((worker) => ({ ...worker, backend: 'wgsl' })) }),
     ).toEqual(['backend'])
     expect(withSettings({ dataset: 'own' })).toEqual(['dataset'])
-    expect(withSettings({ maxStaleRounds: 1 })).toEqual(['maxStaleRounds'])
+    expect(withSettings({ maxStaleness: 1 })).toEqual(['maxStaleness'])
     expect(withSettings({ clients: 10 })).toEqual(['clients'])
-    expect(withSettings({ privacy: parseRunConfig({ privacy: { id: 'noise' } }).privacy })).toEqual(
-      ['privacy.id'],
-    )
+    expect(withSettings({ privacy: parseRunConfig({ privacy: { id: 'dp' } }).privacy })).toEqual([
+      'privacy.id',
+    ])
   })
 })
 
@@ -238,7 +238,7 @@ describe('the tables', () => {
     ['sizeAlpha', 0.01],
     ['testImages', 100],
     ['heldOutImages', 10],
-    ['testViews', 6],
+    ['testTimeAugmentation', 6],
     ['seed', 1],
     ['participation', 0.5],
     ['startFrom', 'photos'],

@@ -25,7 +25,7 @@ export const TARGET_ACCURACY = 0.8
 
 /**
  * The settings that all entries must have. They include the seed, because it determines the shards,
- * and some partitions are easier than others. `drawVersion` says how the shards are drawn from the
+ * and some partitions are easier than others. `dirichletGroups` says how the shards are drawn from the
  * seed.
  */
 export const TASK = {
@@ -35,7 +35,7 @@ export const TASK = {
   workers: 16,
   alpha: 0.1,
   seed: 42,
-  drawVersion: 5,
+  dirichletGroups: 'tens',
   backend: 'simd',
 } as const satisfies RunConfigInput
 
@@ -45,7 +45,7 @@ export const TASK = {
  * all workers in every round. So a new setting opens no loophole before somebody adds it here.
  */
 const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
-  ...(['model', 'layers', 'whitening', 'identityStart'] as const),
+  ...(['model', 'layers', 'whitening', 'identityInit'] as const),
   ...([
     'algorithm',
     'compressor',
@@ -79,13 +79,13 @@ const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
     'clipNorm',
     'weightDecay',
     'augment',
-    'cropBy',
-    'cropFill',
-    'mirroring',
+    'cropPadding',
+    'paddingMode',
+    'horizontalFlip',
   ] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
   'splitLocalTests',
-  ...(['backend', 'preferInt16', 'trainerVersion'] as const),
+  ...(['backend', 'preferInt16'] as const),
 ]
 
 const MAX_NEIGHBORS = 4

@@ -3,7 +3,7 @@
  * quotes, `steps = 3`.
  */
 
-import { isPrivacySwitch, toStoredValue, truncateText } from '../../../engine/index.ts'
+import { isPrivacySwitch, truncateText } from '../../../engine/index.ts'
 import {
   fieldByPath,
   flattenVariantFields,
@@ -73,5 +73,5 @@ export function normalizeTypedValue(name: string, value: unknown): string | bool
   if (kind === 'text' || kind === 'lines' || kind === 'names') return String(value)
   const word = stripQuotes(String(value))
   if (kind === 'switch') return switchWords.get(word.toLowerCase()) ?? word
-  return String(parseFieldNumber(name, word) ?? toStoredValue(name, word))
+  return String(parseFieldNumber(name, word) ?? word)
 }

@@ -4,7 +4,7 @@
  * on held-out images, and the candidate with the best trial is then run with every seed.
  */
 
-import type { ChangedDefault, RunConfig } from '../../../engine/index.ts'
+import type { RunConfig } from '../../../engine/index.ts'
 
 /** The settings in which runs of a sweep differ: `{ algorithm: 'd-sum', alpha: 0.1 }` */
 export type Settings = Record<string, string | number | boolean>
@@ -54,5 +54,4 @@ export interface SweepPlan {
    * The settings that the file leaves out, and whose default has changed since the version
    * `defaults`. If `defaults` is the current version, the changes since version 1 are listed.
    */
-  changedDefaults: ChangedDefault[]
 }

@@ -8,25 +8,21 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import {
-  type ChangedDefault,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
   filterValues,
   findAlgorithm,
   findPartnerKind,
-  getFrontEndBehavior,
   getRunIdentity,
   isImported,
   isPrivacySwitch,
   isSettingKept,
-  listChangedDefaults,
   listNoteTexts,
   type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
-  resolveConfig,
-  tryResolveConfig,
+  resolveStored,
 } from '../../../engine/index.ts'
 import {
   type Draft,
@@ -93,7 +89,6 @@ export function planSweep(
     name,
     rows: [...rows.values()],
     defaults,
-    changedDefaults: [...planner.changedDefaults.values()],
     notes: [...planner.notes],
   }
 }
@@ -102,31 +97,24 @@ export function planSweep(
 class Planner {
   readonly issues: IssueCollector
   readonly notes = new Set<string>()
-  readonly changedDefaults = new Map<string, ChangedDefault>()
   /** The settings that apply to at least one run. */
   readonly usedPaths = new Set<string>()
   private readonly options: ResolveOptions
   private readonly denseBaselineSettings: Draft
-  /**
-   * Whether a grid of tuned learning rates may be extended beyond its edges. With the defaults of
-   * an earlier release, it may not.
-   */
-  private readonly growsGrids: boolean
 
   constructor(
     private readonly file: SweepFile,
-    private readonly defaults: number,
+    defaults: number,
     private readonly seeds: readonly SweepEntry[],
   ) {
     const { name, base, axes, data, imported } = file
     const detectedValues = imported
       ? { ...data?.options.detectedValues, ...imported.detectedValues }
       : data?.options.detectedValues
-    this.issues = new IssueCollector(name)
+    this.issues = new IssueCollector(name, defaults)
     this.options = {
       ...data?.options,
       detectedValues,
-      version: defaults,
       frontEnd: 'sweep',
       isSimulated: true,
     }
@@ -134,7 +122,6 @@ class Planner {
       ...base,
       ...axes.flatMap(({ options }) => options),
     ])
-    this.growsGrids = getFrontEndBehavior(defaults).growsGrids || file.trialLength !== undefined
   }
 
   /**
@@ -204,7 +191,6 @@ class Planner {
       const entries = [...rowEntries, ...tunedEntries]
       const candidate = this.planCandidate(rowRun, entries)
       if (!candidate || grid.has(candidate.trial.key)) continue
-      if (grid.size === 0) this.recordChangedDefaults(entries)
       grid.set(candidate.trial.key, { candidate, entries })
     }
     const learningRates = [
@@ -216,9 +202,7 @@ class Planner {
           ...entries,
           { place: this.file.name, draft: { learningRate: String(rate) } },
         ])
-      return this.growsGrids
-        ? extendGrid(candidate, learningRates, planWithLearningRate)
-        : candidate
+      return extendGrid(candidate, learningRates, planWithLearningRate)
     })
   }
 
@@ -248,7 +232,7 @@ class Planner {
       tuned,
       trial: { ...trial, settings },
       runs,
-      ...(this.growsGrids && workersTrainAlone && { score: 'mean' }),
+      ...(workersTrainAlone && { score: 'mean' }),
     }
   }
 
@@ -256,9 +240,7 @@ class Planner {
   private listActivePaths(resolved: ResolvedSettings, entries: readonly SweepEntry[]): string[] {
     const ruleDraft = listRuleSettings(resolved.config)
     const isDense =
-      getFrontEndBehavior(this.defaults).namesDenseRows &&
-      resolved.choices.valueBits === 32 &&
-      !('compressUpdates' in this.denseBaselineSettings)
+      resolved.choices.valueBits === 32 && !('compressUpdates' in this.denseBaselineSettings)
     return Object.keys(mergeDrafts(entries)).filter(
       (path) =>
         isSettingKept(resolved, path) ||
@@ -267,26 +249,6 @@ class Planner {
         path === 'recipe' ||
         isPrivacySwitch(path),
     )
-  }
-
-  /** Records the settings that these entries leave out, and whose default has changed. */
-  private recordChangedDefaults(entries: readonly SweepEntry[]): void {
-    const draft = mergeDrafts(entries)
-    if (this.file.data || 'recipe' in draft) return
-    const resolveInVersion = (version: number) =>
-      tryResolveConfig(
-        parseDraftChoices(applyRuleNumbers({ ...this.denseBaselineSettings, ...draft })),
-        {
-          ...this.options,
-          version,
-        },
-      )
-    const oldVersion = this.defaults === CONFIG_VERSION ? 1 : this.defaults
-    for (const change of listChangedDefaults(
-      resolveInVersion(oldVersion),
-      resolveInVersion(CONFIG_VERSION),
-    ))
-      this.changedDefaults.set(change.path, change)
   }
 }
 
@@ -385,7 +347,10 @@ function listCombinations(axes: readonly Axis[]): SweepEntry[][] {
 class IssueCollector {
   private readonly issues = new Map<string, ConfigIssue>()
 
-  constructor(private readonly sweep: string) {}
+  constructor(
+    private readonly sweep: string,
+    private readonly version: number,
+  ) {}
 
   /** Null if the settings are invalid. */
   resolve(entries: SweepEntry[], draft: Draft, options: ResolveOptions): ResolvedSettings | null {
@@ -405,7 +370,10 @@ class IssueCollector {
             message: `got ${draft.epochs}, but steps say already how long runs are`,
           },
         ])
-      return resolveConfig(parseDraftChoices(applyRuleNumbers(draft)), options)
+      return resolveStored(
+        { ...parseDraftChoices(applyRuleNumbers(draft)), version: this.version },
+        options,
+      )
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {

@@ -5,7 +5,6 @@
  */
 
 import { Command, Option } from 'commander'
-import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
 import { suggestNames } from '../../../cli/flags/flag-values.ts'
 import { ConfigError } from '../../../engine/index.ts'
 import { getFieldFlag } from '../../../library/index.ts'
@@ -46,6 +45,8 @@ interface QuadraticResult {
   curves: MethodRow[]
 }
 
+type Flags = Omit<ExperimentText, 'methods'> & { algorithms?: string; json?: boolean }
+
 export function createQuadraticCommand(): Command {
   const planeDefaults = getDefaultExperimentTexts('plane')
   const largeDefaults = getDefaultExperimentTexts('large')
@@ -64,7 +65,7 @@ export function createQuadraticCommand(): Command {
     )
     .addOption(
       suggestNames(
-        new AliasedOption('methods', '--algorithms <list>', 'which, with commas'),
+        new Option('--algorithms <list>', 'which, with commas'),
         quadraticMethodIds,
       ).default(undefined, planeDefaults.methods),
     )
@@ -80,8 +81,10 @@ export function createQuadraticCommand(): Command {
     )
     .option('--seed <number>', `seed for the large problem (default ${planeDefaults.seed})`)
     .option('--json', 'print the results as JSON on the last line')
-    .action(async ({ json, ...flagTexts }: ExperimentText & { json?: boolean }) => {
-      const result = await runExperiment(parseExperimentFlags(flagTexts))
+    .action(async ({ json, algorithms, ...flagTexts }: Flags) => {
+      const result = await runExperiment(
+        parseExperimentFlags({ ...flagTexts, methods: algorithms }),
+      )
       process.stdout.write(`${json ? JSON.stringify(result) : formatResultTable(result)}\n`)
     })
 }
@@ -91,7 +94,10 @@ function parseExperimentFlags(flagTexts: ExperimentText): Experiment {
   const { experiment, issues } = checkExperiment(flagTexts)
   if (!experiment)
     throw new ConfigError(
-      issues.map(({ field, message }) => ({ field: getFieldFlag({ path: field }), message })),
+      issues.map(({ field, message }) => ({
+        field: field === 'methods' ? '--algorithms' : getFieldFlag({ path: field }),
+        message,
+      })),
     )
   for (const field of experimentFields) {
     const note = explainAmbiguousNumber(field, flagTexts[field])

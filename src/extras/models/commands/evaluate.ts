@@ -146,7 +146,7 @@ async function loadTestSet(
 ) {
   const { needsBackbone } = getModelModality(trainedModel)
   // `photos` is the setting's value for the pretrained backbone.
-  const backboneSettings = needsBackbone ? { startFrom: 'photos', model: 'logistic' } : {}
+  const backboneSettings = needsBackbone ? { startFrom: 'backbone', model: 'logistic' } : {}
   const checkClassNames = (testClassNames: readonly string[]) => {
     const unknownNames = testClassNames.filter((name) => !trainedModel.classNames.includes(name))
     if (unknownNames.length === 0) return testClassNames

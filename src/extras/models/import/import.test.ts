@@ -128,7 +128,7 @@ describe('a run of an imported model', () => {
   it('gets the default hyperparameters of its model family, and keeps its architecture', async () => {
     const [cnn, vit] = await Promise.all([open('mixed.good'), open('vit.good')])
     const configOf = (settings: object) => resolveConfig({ dataset: 'cifar10', ...settings }).config
-    const untouched = { whitening: false, identityStart: false }
+    const untouched = { whitening: false, identityInit: false }
     expect(configOf(cnn.settings)).toMatchObject({
       ...untouched,
       learningRate: configOf({ model: 'resnet20-bn' }).learningRate,

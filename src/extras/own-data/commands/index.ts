@@ -29,7 +29,7 @@ export const ownDataCommands: CommandExtra = {
 
 /** Reports how much the averaged model has memorized of the run's canary, if it has one. */
 function describeCanaryExposure(config: RunConfig, averagedWeights: Float32Array): string[] {
-  const canary = parseCanary(config.secret)
+  const canary = parseCanary(config.canary)
   if (!canary) return []
   const exposure = measureExposure(toTrainedModel(config, averagedWeights), canary)
   const { rank, codes } = exposure

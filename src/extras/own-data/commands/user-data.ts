@@ -61,6 +61,7 @@ export function toUserDataFiles(userFiles: UserFiles): UserDataFiles {
       return {
         config: preparedRun.config,
         origins: preparedRun.resolved.origins,
+        choices: preparedRun.resolved.choices,
         notes: preparedRun.notes,
         userData: toRunData(preparedRun),
       }

@@ -89,10 +89,10 @@ async function readOwnData(dataset: string, tableFlags: TableFlagValues): Promis
     ])
     return { modality: 'tabular', table, choice, notes: table.notes }
   }
-  // `pipelineVersion` 6 ignores a train/test split in the files, because in a room each worker
+  // A train/test split in the files is ignored, because in a room each worker
   // holds out its own test examples.
   const { source } =
-    (await findUserFiles({ ...tableFlags, dataset, partition: 'iid', pipelineVersion: '6' })) ?? {}
+    (await findUserFiles({ ...tableFlags, dataset, partition: 'iid', testSplit: 'pooled' })) ?? {}
   if (!source || source.modality === 'tabular')
     throw createError(
       'table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab',
@@ -101,7 +101,7 @@ async function readOwnData(dataset: string, tableFlags: TableFlagValues): Promis
   // The larger of the two sizes in which the user's images are stored.
   const side = ownImageSizes[1]
   const { parts } = await source.load(
-    resolveConfig(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, {
+    resolveConfig(modality === 'images' ? { imageSize: side, imageStatistics: 'cifar10' } : {}, {
       data: source,
     }).config,
   )

@@ -39,7 +39,7 @@ async function run(input: RunConfigInput, more: { userExamples?: Examples[] } = 
   const insights: Insight[] = []
   const progress: number[] = []
   const config = parseRunConfig({
-    startFrom: 'photos',
+    startFrom: 'backbone',
     workers: 2,
     batchSize: 4,
     steps: 20,
@@ -122,7 +122,7 @@ it('records in the model’s file that it needs the backbone', () => {
   const trained = readSafetensors(
     writeSafetensors(
       toTrainedModel(
-        parseRunConfig({ ...own, startFrom: 'photos' }),
+        parseRunConfig({ ...own, startFrom: 'backbone' }),
         new Float32Array(2 * width + 2),
       ),
     ),
@@ -142,9 +142,9 @@ it.each([
     'whitening: got true, but the rows of the pretrained backbone have no pixels to whiten; allowed: false',
   ],
   [
-    { dataset: 'own', classNames: ['a', 'b'], shift: 'blur' },
+    { dataset: 'own', classNames: ['a', 'b'], featureSkew: 'blur' },
     'shift: got "blur"; allowed with own images and the pretrained backbone: none',
   ],
 ])('refuses %j', (settings, message) => {
-  expect(() => parseRunConfig({ ...settings, startFrom: 'photos' })).toThrow(message)
+  expect(() => parseRunConfig({ ...settings, startFrom: 'backbone' })).toThrow(message)
 })

@@ -22,16 +22,16 @@ it('resizes an image to each size, and restores a small one exactly after enlarg
 
 it('scales only own images, and allows the pretrained weights only for 32 x 32 pixels', () => {
   const own = { dataset: 'own', classNames: ['cat', 'dog'], model: 'cnn' }
-  expect(parseRunConfig(own)).toMatchObject({ pictureSize: 32, startFrom: 'cifar10' })
-  expect(parseRunConfig({ ...own, pictureSize: 64 })).toMatchObject({
-    pictureSize: 64,
+  expect(parseRunConfig(own)).toMatchObject({ imageSize: 32, startFrom: 'cifar10' })
+  expect(parseRunConfig({ ...own, imageSize: 64 })).toMatchObject({
+    imageSize: 64,
     startFrom: 'scratch',
   })
-  expect(() => parseRunConfig({ ...own, pictureSize: 64, startFrom: 'cifar10' })).toThrow(
+  expect(() => parseRunConfig({ ...own, imageSize: 64, startFrom: 'cifar10' })).toThrow(
     /^startFrom: got cifar10, but .*; allowed: scratch/,
   )
-  expect(() => parseRunConfig({ dataset: 'cifar10', pictureSize: 64 })).toThrow(
-    /^pictureSize: got 64, but .*; allowed: 32/,
+  expect(() => parseRunConfig({ dataset: 'cifar10', imageSize: 64 })).toThrow(
+    /^imageSize: got 64, but .*; allowed: 32/,
   )
-  expect(() => parseRunConfig({ ...own, pictureSize: 225 })).toThrow(/pictureSize: got 225; .*224/)
+  expect(() => parseRunConfig({ ...own, imageSize: 225 })).toThrow(/imageSize: got 225; .*224/)
 })

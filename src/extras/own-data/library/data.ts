@@ -20,7 +20,6 @@ import {
   splitIntoPassages,
   toComparableName,
   truncateText,
-  usesLegacyPipeline,
 } from '../../../engine/index.ts'
 import { createArgumentError } from '../../../library/index.ts'
 import type { Data, TextData } from '../../../library/tabswarm.d.ts'
@@ -38,7 +37,6 @@ import {
   isImageInput,
   libraryOptionNames,
 } from './rows.ts'
-import { scaleImageAsInVersion5 } from './version-5.ts'
 
 /**
  * The data of one owner. Images are kept unscaled, because their size depends on a run's settings.
@@ -53,10 +51,9 @@ export type OwnData = { notes: string[]; inputFormat?: LibraryInputFormat } & (
 
 /**
  * @param field the name of the argument, for error messages
- * @param isLegacy whether to follow the older rules of `pipelineVersion` 5
  * @throws ConfigError
  */
-export function parseOwnData(data: Data | TextData, field: string, isLegacy = false): OwnData {
+export function parseOwnData(data: Data | TextData, field: string): OwnData {
   if (data instanceof Object && 'text' in data && !('inputs' in data)) {
     if (typeof data.text !== 'string')
       throw createArgumentError(`${field}.text`, data.text, 'a string')
@@ -84,9 +81,10 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
   const labelType = (['boolean', 'number'] as const).find((labelType) =>
     labelList.every((label) => label == null || typeof label === labelType),
   )
-  const inputFormat: LibraryInputFormat | undefined = isLegacy
-    ? undefined
-    : { labels: labelType, ...(isArrayInput(inputs[0]) && { rowLength: inputs[0].length }) }
+  const inputFormat: LibraryInputFormat = {
+    labels: labelType,
+    ...(isArrayInput(inputs[0]) && { rowLength: inputs[0].length }),
+  }
   if (isImageInput(inputs[0])) {
     const names = labelList.map((label) => String(label ?? '').trim())
     const invalidIndex = names.findIndex(
@@ -107,7 +105,7 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
       notes: describeCropping(images),
     }
   }
-  const cellOptions = { ...parseCellOptions(data as Data, field), isLegacy }
+  const cellOptions = parseCellOptions(data as Data, field)
   const table = buildTableFromRows(inputs, (row) => `${field}.inputs[${row}]`, cellOptions)
   const findColumn = createNameLookup(table.columns)
   const names = table.columns.map(({ name }) => truncateName(name))
@@ -143,7 +141,7 @@ export function parseOwnData(data: Data | TextData, field: string, isLegacy = fa
   const columnChoice = {
     label: truncateName(labelColumnName),
     isNumber: isNumericLabel,
-    kept: names.filter((name) => isLegacy || !isNamedAsId(name)),
+    kept: names.filter((name) => !isNamedAsId(name)),
   }
   return {
     modality: 'tabular',
@@ -173,7 +171,6 @@ function buildLabelColumn(
     new Set(presentLabels).size >
     Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, presentLabels.length / MIN_ROWS_PER_CLASS))
   if (
-    !cellOptions.isLegacy &&
     presentLabels.some((label) => typeof label === 'string') &&
     (isNumericLabel ?? hasManyDistinctLabels())
   ) {
@@ -258,20 +255,17 @@ export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | u
   }
   const classes = config.classNames.map(toComparableName)
   const usedIndices = listIndicesOfRunClasses(data.labels, config)
-  const isLegacy = usesLegacyPipeline(config)
   const scaleImages = (shape: ImageShape) => {
     const bytes = new Uint8Array(usedIndices.length * countImageBytes(shape))
     for (const [position, i] of usedIndices.entries())
-      bytes.set(
-        (isLegacy ? scaleImageAsInVersion5 : toModelImage)(data.images[i], shape),
-        position * countImageBytes(shape),
-      )
+      bytes.set(toModelImage(data.images[i], shape), position * countImageBytes(shape))
     return bytes
   }
   return {
     images: scaleImages(resolveOwnImageFormat(config).imageShape),
     labels: Uint8Array.from(usedIndices, (i) => classes.indexOf(toComparableName(data.labels[i]))),
-    ...(getModality(config).needsBackbone &&
-      !isLegacy && { backboneImages: scaleImages(backbone.input.imageShape) }),
+    ...(getModality(config).needsBackbone && {
+      backboneImages: scaleImages(backbone.input.imageShape),
+    }),
   }
 }

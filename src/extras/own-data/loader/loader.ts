@@ -102,6 +102,11 @@ function checkIdentity(
     fingerprint: computeExamplesFingerprint(examples),
   }
   if (!expectedIdentity || expectedIdentity.fingerprint === identity.fingerprint) return identity
+  // The fingerprint covers the scaled pixels. Runs with this split scaled them in another way, so
+  // only their number can be compared. The run's summary warns of the earlier trainer.
+  const hadOtherScaling =
+    config.earlierTrainer && config.dataset === 'own' && config.testSplit === 'ungrouped'
+  if (hadOtherScaling && expectedIdentity.count === identity.count) return identity
   const examplesNoun = getDataNouns(config.dataset).examples
   const difference =
     expectedIdentity.count === identity.count

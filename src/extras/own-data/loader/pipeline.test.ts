@@ -177,7 +177,7 @@ describe('differential privacy', () => {
       const { summary } = await train(await owners((a) => a, sizes), {
         steps: 40,
         batchSize: 16,
-        privacy: { id: 'masks-and-noise', noise: 3 },
+        privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 3 },
       })
       const batches: number[][] = take.mock.results.map(({ value }) => [...value.targets])
       expect(batches.every((targets) => new Set(targets).size === targets.length)).toBe(true)
@@ -193,7 +193,7 @@ describe('differential privacy', () => {
     async (length) => {
       const { summary } = await train(await owners((a, b) => a + b > 0), {
         ...length,
-        privacy: { id: 'masks-and-noise' },
+        privacy: { id: 'secure-aggregation-and-dp' },
       })
       expect(summary.epsilon).toBeCloseTo(4, 0)
       expect(summary.accuracy?.averaged).toBeGreaterThan(0.8)

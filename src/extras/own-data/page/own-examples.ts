@@ -101,21 +101,21 @@ function listImageOwners({ classNames }: RunConfig): Uint32Array | undefined {
  * settings of a real run are sent to every tab.
  */
 async function resolveImageStatistics(
-  { classNames = [], pictureSize = 32, imageStatistics }: LaunchRequest['config'],
+  { classNames = [], imageSize = 32, imageStatistics }: LaunchRequest['config'],
   isSimulated: boolean,
 ) {
   const images = listLabeledImages(classNames).map(({ bytes }) => bytes)
-  const rescaledCount = isStandardImageSize(pictureSize)
+  const rescaledCount = isStandardImageSize(imageSize)
     ? 0
-    : images.filter((bytes) => getStoredImageShape(bytes)[0] !== pictureSize).length
-  if (rescaledCount > 0) addToLog('warning', teachTexts.scaledTwice(rescaledCount, pictureSize))
+    : images.filter((bytes) => getStoredImageShape(bytes)[0] !== imageSize).length
+  if (rescaledCount > 0) addToLog('warning', teachTexts.scaledTwice(rescaledCount, imageSize))
   if (imageStatistics !== 'auto') return {}
   if (!isSimulated) addToLog('info', teachTexts.notMeasured)
   const sampleImages = isSimulated ? sampleForStatistics(images) : []
   return {
     imageStatistics: await measureImageStatistics(
       (shape) => sampleImages.map((bytes) => reshapeStoredImage(bytes, shape)),
-      pictureSize,
+      imageSize,
     ),
   }
 }

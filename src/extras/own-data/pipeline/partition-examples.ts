@@ -11,7 +11,6 @@ import {
   findDifferentialPrivacy,
   getDataNouns,
   getOwnIndices,
-  getRunBehavior,
   isOnnxFile,
   LabError,
   MIN_EXAMPLES,
@@ -41,7 +40,7 @@ export interface ExamplePool {
   indices?: Uint32Array
   /**
    * a value of `EXAMPLE_USE` for each example, if the files give a train/test split. Runs keep that
-   * split from `pipelineVersion` 7 on
+   * split unless `testSplit` says otherwise
    */
   uses?: Uint8Array
 }
@@ -199,8 +198,7 @@ function arePartsShards({ parts, areShards }: ExamplePool, config: RunConfig): b
  * @param parentSplit the split of the parent model, if the run keeps its test examples
  */
 const keepsGivenSplit = (config: RunConfig, parentSplit: Provenance['split']) =>
-  getRunBehavior(config).keepsGivenSplit &&
-  (!parentSplit || getRunBehavior(parentSplit).keepsGivenSplit)
+  config.testSplit === 'auto' && (parentSplit?.testSplit ?? 'auto') === 'auto'
 
 /** Returns for each example the index of its part. */
 const listPartIndices = (parts: readonly Examples[]) =>
@@ -229,7 +227,7 @@ function drawShards(
     indices: selectValues(pool.indices),
   }).map((positionList) => positionList.map((i) => positions[i]))
   const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
-  return firstCopyPositions && isRandom && getRunBehavior(config).keepsCopiesTogether
+  return firstCopyPositions && isRandom && config.testSplit !== 'ungrouped'
     ? gatherDuplicates(positionsByRank, firstCopyPositions)
     : positionsByRank
 }

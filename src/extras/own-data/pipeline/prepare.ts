@@ -18,7 +18,7 @@ import {
   resolveConfig,
   type SettingValues,
   shouldCrossValidate,
-  toDocumentedName,
+  toSettingName,
   tryResolveConfig,
   type UserDataFacts,
 } from '../../../engine/index.ts'
@@ -71,7 +71,7 @@ export async function prepareUserDataRun(
   const measuredImageStatistics =
     baseConfig.imageStatistics === 'auto' &&
     source.sample &&
-    (await measureImageStatistics(source.sample, baseConfig.pictureSize))
+    (await measureImageStatistics(source.sample, baseConfig.imageSize))
   const config = measuredImageStatistics
     ? { ...baseConfig, imageStatistics: measuredImageStatistics }
     : baseConfig
@@ -142,22 +142,24 @@ export function canChooseModel(settings: SettingValues): boolean {
 function describeSurprisingDefaults(
   data: UserDataFacts,
   { config, origins }: ResolvedSettings,
-  { formatName = toDocumentedName }: ResolveOptions,
+  { formatName = toSettingName }: ResolveOptions,
 ): string[] {
   if (
     data.modality === 'tabular' &&
     !data.canMask &&
     config.workers >= MIN_SECURE_AGGREGATION_WORKERS &&
-    origins['privacy.id'] !== 'user'
+    !['user', 'file'].includes(origins['privacy.id'])
   )
     return [
       `${NO_SECURE_AGGREGATION_NOTE} (a tab lacks Web Crypto, which browsers offer only over https).`,
     ]
   // `whyNot` holds the reasons why features do not apply to this kind of data.
   const hasNoPixels = Boolean(getModality(config).whyNot.pixelSettings)
-  const hasUserChosenFlipping = [origins.augment, origins.mirroring].includes('user')
+  const hasUserChosenFlipping = [origins.augment, origins.horizontalFlip].some(
+    (origin) => origin === 'user' || origin === 'file',
+  )
   if (hasNoPixels || hasUserChosenFlipping) return []
   return [
-    `Training images are flipped horizontally. If left and right tell your classes apart, set ${formatName('mirroring')} to none.`,
+    `Training images are flipped horizontally. If left and right tell your classes apart, set ${formatName('horizontalFlip')} to none.`,
   ]
 }

@@ -9,7 +9,6 @@ import {
   type Examples,
   getDataNouns,
   getModality,
-  getRunBehavior,
   type InputSettings,
   LabError,
   MIN_EXAMPLES,
@@ -30,10 +29,7 @@ import { findFirstCopies } from './duplicates.ts'
 const MAX_HELD_OUT_SHARE = 0.49
 
 type SplitSettings = InputSettings &
-  Pick<
-    RunConfig,
-    'seed' | 'testImages' | 'workers' | 'pipelineVersion' | 'heldOutImages' | 'trainImages'
-  >
+  Pick<RunConfig, 'seed' | 'testImages' | 'workers' | 'testSplit' | 'heldOutImages' | 'trainImages'>
 
 /**
  * Returns the positions of a worker's held-out examples: a share of each class. Duplicates of an
@@ -65,9 +61,8 @@ export function chooseHeldOutPositions(
     [...labels.keys()],
     randomStream(config.seed, 'set aside', layout ? 0 : rank),
   )
-  const firstCopyPositions = getRunBehavior(config).keepsCopiesTogether
-    ? findFirstCopies(examples, layout)
-    : null
+  const firstCopyPositions =
+    config.testSplit === 'ungrouped' ? null : findFirstCopies(examples, layout)
   const groupedPositions = firstCopyPositions
     ? takeDuplicateGroups(shuffledPositions, labels, firstCopyPositions, [...quotas], classCounts)
     : []

@@ -16,7 +16,7 @@ const world = freshWorld(ownDataInRoom)
 const { size, stateSize } = buildModel('cnn-tiny', { ...shapes10.manifest, classes: 2 })
 const taught = (value: number) =>
   toTrainedModel(
-    { dataset: 'own', model: 'cnn-tiny', classNames: ['Cat', 'Dog'], pictureSize: 32 },
+    { dataset: 'own', model: 'cnn-tiny', classNames: ['Cat', 'Dog'], imageSize: 32 },
     new Float32Array(size + stateSize).fill(value),
   )
 
@@ -35,7 +35,7 @@ const own: typeof config = {
   dataset: 'own',
   model: 'cnn-tiny',
   classNames: ['Cat', 'Dog'],
-  pictureSize: 32,
+  imageSize: 32,
 }
 
 /** Trains with the pictures of these pages on a slow network, and lets them share their model. */

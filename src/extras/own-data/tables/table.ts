@@ -22,7 +22,7 @@ export interface Table {
   /** sentences for the user on what was guessed or left out when it was read */
   notes: string[]
   /**
-   * whether it was read by the older rules of `pipelineVersion` 5, which all later steps then
+   * whether it was read by the rules of layout 1, which all later steps then
    * follow too
    */
   isLegacy?: boolean

@@ -28,7 +28,7 @@ export const attackerLesson: LessonInput = {
     alpha: 1,
     backend: 'simd',
   },
-  controls: ['attack', 'attackers', 'defence', 'algorithm', 'seed'],
+  controls: ['attack', 'attackers', 'robustAggregation', 'algorithm', 'seed'],
   steps: [
     {
       title: 'Everyone is honest',
@@ -75,8 +75,8 @@ export const attackerLesson: LessonInput = {
       watch: 'the accuracy, compared with the lettered lines of earlier runs.',
       seen: 'With clipping, 80 to 90 %: almost as if there were no attack. The median also withstands the attack, but only reaches 50 to 60 %. With two attackers, our results were much the same.',
       trials: [
-        { label: 'Clip outliers', config: { attack: 'sign-flip', defence: 'clipping' } },
-        { label: 'Take the median', config: { attack: 'sign-flip', defence: 'median' } },
+        { label: 'Clip outliers', config: { attack: 'sign-flip', robustAggregation: 'clipping' } },
+        { label: 'Take the median', config: { attack: 'sign-flip', robustAggregation: 'median' } },
       ],
     },
     {
@@ -88,8 +88,8 @@ export const attackerLesson: LessonInput = {
       watch: 'the accuracy, compared with the very first run. There is no attack in either.',
       seen: 'The median reaches 60 to 75 % instead of 90 %, because it discards what only one of three workers knows, attack or not. Clipping reaches about 90 %, so here it costs nothing. But that is not always so: with GT-DSUM, which tracks gradients, it reduces the accuracy of honest workers from more than 90 % to about 40 %.',
       trials: [
-        { label: 'Median, no attack', config: { defence: 'median' } },
-        { label: 'Clipping, no attack', config: { defence: 'clipping' } },
+        { label: 'Median, no attack', config: { robustAggregation: 'median' } },
+        { label: 'Clipping, no attack', config: { robustAggregation: 'clipping' } },
       ],
     },
     {
@@ -101,10 +101,10 @@ export const attackerLesson: LessonInput = {
       watch: 'the accuracy of the others, and that of worker 7.',
       seen: 'About 80 % without a defense, and 80 to 90 % with clipping. Worker 7 itself reaches 70 %, because its neighbors correct it. Its messages look like any other model, so none is rejected.',
       trials: [
-        { label: 'Worker 7 learns wrong labels', config: { attack: 'wrong-labels' } },
+        { label: 'Worker 7 learns wrong labels', config: { attack: 'label-flip' } },
         {
           label: 'The same, with clipping',
-          config: { attack: 'wrong-labels', defence: 'clipping' },
+          config: { attack: 'label-flip', robustAggregation: 'clipping' },
         },
       ],
     },

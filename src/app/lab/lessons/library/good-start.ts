@@ -7,8 +7,8 @@
 
 import type { LessonInput } from '../schema.ts'
 
-/** `startFrom: 'photos'` selects the pretrained DINOv2 backbone. */
-const linearProbeSettings = { startFrom: 'photos', model: 'logistic' }
+/** `startFrom: 'backbone'` selects the pretrained DINOv2 backbone. */
+const linearProbeSettings = { startFrom: 'backbone', model: 'logistic' }
 
 export const pretrainingLesson: LessonInput = {
   id: 'a-good-start',

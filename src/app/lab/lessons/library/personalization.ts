@@ -43,7 +43,7 @@ export const personalizationLesson: LessonInput = {
     'alpha',
     'partition',
     'classesPerWorker',
-    'shift',
+    'featureSkew',
     'trainImages',
     'seed',
   ],
@@ -68,7 +68,7 @@ export const personalizationLesson: LessonInput = {
       watch:
         'both charts: what a personal model gains on pictures like its own, and what it loses on all pictures.',
       seen: 'Fine-tuning wins with 78 %, ahead of FedPer (73 %), FedBN (72 %), training alone (69 %) and the shared model (65 %). On all pictures, the shared model stays the best.',
-      config: { alpha: 0.5, shift: 'rotation' },
+      config: { alpha: 0.5, featureSkew: 'rotation' },
     },
     {
       ...sharedStepFields,
@@ -78,7 +78,12 @@ export const personalizationLesson: LessonInput = {
       ],
       watch: 'whether anything beats training alone, which sends nothing.',
       seen: 'Alone, workers reach 93 to 94 %. That beats the shared model (78 %) and FedBN (89 %), and equals fine-tuning. Only FedPer is ahead, by 3 points.',
-      config: { partition: 'classes', classesPerWorker: 3, shift: 'rotation', trainImages: 4000 },
+      config: {
+        partition: 'classes',
+        classesPerWorker: 3,
+        featureSkew: 'rotation',
+        trainImages: 4000,
+      },
     },
   ],
   conclusion:

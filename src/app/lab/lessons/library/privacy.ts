@@ -48,7 +48,7 @@ export const privacyLesson: LessonInput = {
         'This is called secure aggregation. Each pair of workers agrees on secret random numbers. One adds them to its gradient, the other subtracts them. Each gradient then looks like noise, but in the sum of all of them, the random numbers cancel out.',
         'The sum is all that anyone needs for training.',
       ],
-      trials: [{ label: 'Train behind masks', config: { privacy: { id: 'masks' } } }],
+      trials: [{ label: 'Train behind masks', config: { privacy: { id: 'secure-aggregation' } } }],
       panels: ['averaged', 'bytes'],
       watch: 'the accuracy, compared with the previous run, and the bytes sent.',
       seen: 'The same accuracy, within a point or two, because the sums are the same, within rounding. Each worker also sends less than half as much: since nobody needs to see all the parts, each worker adds up an eighth of the numbers for everyone.',
@@ -60,11 +60,11 @@ export const privacyLesson: LessonInput = {
         'So each picture’s gradient is limited to a certain length, and noise of about that length is added. This is called differential privacy. The ε next to the run’s progress says how much has been revealed about any single picture. Lower is better.',
       ],
       trials: [
-        { label: 'Masks and noise', config: { privacy: { id: 'masks-and-noise' } } },
-        { label: 'Noise alone', config: { privacy: { id: 'noise' } } },
+        { label: 'Masks and noise', config: { privacy: { id: 'secure-aggregation-and-dp' } } },
+        { label: 'Noise alone', config: { privacy: { id: 'dp' } } },
         {
           label: 'Masks, and four times the noise',
-          config: { privacy: { id: 'masks-and-noise', noise: 4 } },
+          config: { privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 4 } },
         },
       ],
       panels: ['averaged', 'numbers'],

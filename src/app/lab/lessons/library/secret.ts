@@ -16,8 +16,8 @@ export const canaryLesson: LessonInput = {
   audience: 'everyone',
   config: {
     dataset: 'speeches',
-    secret: 'My locker code is 4711.',
-    secretShare: 0.5,
+    canary: 'My locker code is 4711.',
+    canaryShare: 0.5,
     partition: 'iid',
     trainImages: 20_900,
     testImages: 86,
@@ -33,7 +33,7 @@ export const canaryLesson: LessonInput = {
     evaluateAveraged: 'always',
     backend: 'simd',
   },
-  controls: ['secret', 'secretShare', 'privacy', 'steps', 'seed'],
+  controls: ['canary', 'canaryShare', 'privacy', 'steps', 'seed'],
   steps: [
     {
       title: 'One of three has a secret',
@@ -56,7 +56,7 @@ export const canaryLesson: LessonInput = {
       trials: [
         {
           label: 'Clip gradients and add noise',
-          config: { privacy: { id: 'noise', clip: 0.5, noise: 0.3 } },
+          config: { privacy: { id: 'dp', dpClipNorm: 0.5, noiseMultiplier: 0.3 } },
         },
       ],
       panels: ['testBits'],

@@ -127,7 +127,7 @@ it('all rows keep their runs, also with more seeds than the command allows', asy
 
 it('a run counts for its own row alone, not for one with fewer settings', async () => {
   const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'pfl-cifar10-full')
-  const known = [{ ...run, settings: { partition: 'dirichlet', clipClients: 10, seed: 1 } }]
+  const known = [{ ...run, settings: { partition: 'dirichlet', clientClipNorm: 10, seed: 1 } }]
   const { rows } = planSelectedRuns(pflCifar10, 'full', {
     seeds: new SeedCounts(1, 1),
     only: parseRowFilter('partition=iid'),
@@ -135,6 +135,6 @@ it('a run counts for its own row alone, not for one with fewer settings', async 
   })
   expect(rows.map(({ settings }) => settings)).toEqual([
     { partition: 'iid' },
-    { partition: 'dirichlet', clipClients: 10 },
+    { partition: 'dirichlet', clientClipNorm: 10 },
   ])
 })

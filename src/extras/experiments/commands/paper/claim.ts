@@ -174,7 +174,6 @@ export function planClaim(
   const rows = plans.flatMap(({ rows }) => rows)
   return {
     defaults: plans.at(0)?.defaults ?? DEFAULTS_VERSION,
-    changedDefaults: [],
     name: `${name}-${scale}`,
     rows: rows
       .filter(({ settings }) => countRowSeeds(settings) > 0)

@@ -8,7 +8,6 @@ import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
 import {
   formatMarkdownTable,
   getFieldValue,
-  getScriptDefault,
   listActiveFields,
   toDraft,
 } from '../../../../library/index.ts'
@@ -340,9 +339,7 @@ function describeSharedSettings(
     }))
     .filter(
       ({ field, name, value }) =>
-        !variedNames.includes(name) &&
-        name !== 'seed' &&
-        String(value) !== String(getScriptDefault(field)),
+        !variedNames.includes(name) && name !== 'seed' && String(value) !== String(field.initial),
     )
     .filter(({ field, value }) =>
       settingsOfRuns.every((runSettings) => getFieldValue(runSettings, field) === value),

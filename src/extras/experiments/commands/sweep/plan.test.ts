@@ -280,7 +280,7 @@ describe('a sweep', () => {
 })
 
 it.each([
-  ['56cf6228efbe60c39562365fb9f5b3b8', { defence: 'median', workers: 8 }],
+  ['56cf6228efbe60c39562365fb9f5b3b8', { robustAggregation: 'median', workers: 8 }],
   ['aaaf64c2704cb66dbee9b6e8fbc9f327', { algorithm: { id: 'diloco' }, sizeAlpha: 1 }],
 ])(
   '%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise',

@@ -19,7 +19,6 @@ import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { ArtifactTransfer } from './artifact-transfer.ts'
 import { collectSweep, getRunsFolder } from './collect.ts'
 import { openEmbedded, openServer } from './database.ts'
-import { describeSweepDefaults, findEarlierPlanInQueue } from './defaults.ts'
 import { SweepProgress } from './progress.ts'
 import { SweepQueue } from './queue.ts'
 import { computeQueuedRuns } from './work.ts'
@@ -110,14 +109,11 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
       throw error
     })
   try {
-    const plan =
-      (sweep && (await findEarlierPlanInQueue(queue, sweep, options.plan))) ?? options.plan
+    const { plan } = options
     // An earlier start may have left runs in the queue that are no longer wanted. A server's queue
     // is not cleaned, because such runs could belong to another sweep.
     if (!serverUrl) await queue.removeWaitingRunsExcept(listPlanKeys(plan))
     if (sweep?.imported) await artifacts?.sendWeights(sweep.imported.values)
-    const note = sweep && describeSweepDefaults(sweep, plan)
-    if (note) progress.print(note)
     const [computeOutcome, collectOutcome] = await Promise.allSettled([
       abortOnFailure(
         computeQueuedRuns({

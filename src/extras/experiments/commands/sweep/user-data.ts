@@ -8,7 +8,6 @@ import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import {
   ConfigError,
   filterValues,
-  getRunBehavior,
   modalities,
   type RunConfig,
   resolveOwnImageFormat,
@@ -26,13 +25,9 @@ import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 
 /**
  * Reads the data that a sweep names, if it names any.
- * @param defaultsVersion the version whose defaults apply
  * @throws LabError `dataset`, ConfigError
  */
-export async function attachUserData(
-  sweep: SweepFile,
-  defaultsVersion = sweep.defaults,
-): Promise<SweepFile> {
+export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
   if (!sweep.source) return sweep
   const { prefix, place: dataPath, tableFlags, tableFlagPlaces } = sweep.source
   const firstRunDraft: Draft = Object.assign(
@@ -41,7 +36,7 @@ export async function attachUserData(
       ({ draft }) => draft,
     ),
   )
-  const { workers, partition, indices, pipelineVersion } = firstRunDraft
+  const { workers, partition, indices, testSplit } = firstRunDraft
   const partitionDraft: Draft = {
     ...(workers && { workers }),
     ...(partition && { partition }),
@@ -50,8 +45,7 @@ export async function attachUserData(
   const files = await findUserFiles({
     ...tableFlags,
     dataset: prefix + resolveInputPath(dataPath),
-    defaults: defaultsVersion,
-    pipelineVersion,
+    testSplit,
     ...partitionDraft,
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
@@ -75,21 +69,20 @@ export async function attachUserData(
     ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
   ].some(({ draft }) => !canChooseModel(parseDraftChoices(draft)))
   const choices = {
-    ...parseDraftChoices({ ...partitionDraft, ...(pipelineVersion && { pipelineVersion }) }),
-    mirroring: firstRunDraft.mirroring,
+    ...parseDraftChoices({ ...partitionDraft, ...(testSplit && { testSplit }) }),
+    horizontalFlip: firstRunDraft.horizontalFlip,
     augment: firstRunDraft.augment,
     ...(isModelFixed && { model: modalities[source.modality].models[0] }),
   }
   const { config, notes } = await prepareUserDataRun(source, choices, {
     detectedValues: inferredSettings,
-    version: defaultsVersion,
     frontEnd: 'sweep',
   })
   // The hash of the examples becomes part of each run's key, so that changed data gives new runs.
   // `givenSplit` is the split into training and test examples that came with the data.
   const { parts, owners: ownerByExample, uses: givenSplit } = await source.load(config)
   const hash = createHash('sha256').update(ownerByExample ?? '')
-  if (givenSplit && getRunBehavior(config).keepsGivenSplit) hash.update(givenSplit)
+  if (givenSplit && config.testSplit === 'auto') hash.update(givenSplit)
   for (const { images, labels, targets } of parts)
     hash
       .update(images)
@@ -119,7 +112,7 @@ function cacheLastLoad(source: UserDataSource): UserDataSource {
       config.startFrom,
       config.partition,
       config.workers,
-      config.pipelineVersion,
+      config.testSplit,
     ])
     if (lastLoad?.key !== key) lastLoad = { key, pool: source.load(config) }
     return lastLoad.pool

@@ -14,13 +14,11 @@ const CHUNK_SIZE = 500
 /**
  * Reads images at the input size of the pretrained backbone, and resolves with their embeddings.
  * The embeddings of unreadable files are meaningless.
- * @param isLegacy whether to scale images as `pipelineVersion` 5 does
  */
 export async function embedImageFiles(
   files: readonly ImageSource[],
   options: LocalDataOptions = {},
   onProgress?: (doneCount: number) => void,
-  isLegacy = false,
 ): Promise<Uint8Array> {
   const { input, width } = backbone
   const { embed, close } = openEmbedder(options, createLocalDataAccess(options), files.length)
@@ -28,7 +26,7 @@ export async function embedImageFiles(
     const embeddings = new Uint8Array(files.length * width)
     for (let chunkStart = 0; chunkStart < files.length; chunkStart += CHUNK_SIZE) {
       const chunk = files.slice(chunkStart, chunkStart + CHUNK_SIZE)
-      const { images } = await decodeImageFiles(chunk, input.imageShape, undefined, isLegacy)
+      const { images } = await decodeImageFiles(chunk, input.imageShape)
       embeddings.set(
         await embed(images, input.imageShape, (fraction) =>
           onProgress?.(chunkStart + Math.round(fraction * chunk.length)),

@@ -11,14 +11,11 @@ import type { RunStart } from '../../../../cli/extras.ts'
 import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
 import { createProgressLine } from '../../../../cli/system/progress.ts'
 import {
-  CONFIG_VERSION,
   ConfigError,
   countEpochExamples,
   countImageBytes,
   didYouMean,
-  getFrontEndBehavior,
   getModality,
-  getRunBehavior,
   joinNames,
   LabError,
   MAX_WORKERS,
@@ -31,7 +28,6 @@ import {
   type TrainedModel,
   toOwnImageSettings,
   truncateText,
-  usesLegacyPipeline,
 } from '../../../../engine/index.ts'
 import { parseFieldNumber } from '../../../../library/index.ts'
 import {
@@ -132,13 +128,7 @@ export async function openFolderDataset(
     throw new ConfigError([{ field: '--workers', message }])
   }
   const split = findGivenSplit(listing.splits)
-  // `flags.defaults` is the version of the settings whose rules the run follows. Older ones ignore
-  // a given split.
-  const hasTestSet =
-    split !== null &&
-    getRunBehavior({
-      pipelineVersion: Number(givenSettings.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION),
-    }).keepsGivenSplit
+  const hasTestSet = split !== null && (givenSettings.testSplit ?? 'auto') === 'auto'
   const trainCount = hasTestSet ? split.trainCount : files.length
   if (!isPartitionedByOwner) checkOwnerSizes(owners ?? [])
   // A data set may have other owners for its test set.
@@ -167,11 +157,9 @@ export async function openFolderDataset(
     )
   }
   const { parentModel } = runStart
-  const { takesFormatFromModel } = getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION))
   // A model without a `kind` is one of images. A run that starts from it takes over its image
   // format.
-  const modelSettings =
-    parentModel && !parentModel.kind && takesFormatFromModel && toOwnImageSettings(parentModel)
+  const modelSettings = parentModel && !parentModel.kind && toOwnImageSettings(parentModel)
   return {
     source: {
       modality: 'images',
@@ -222,7 +210,6 @@ async function loadListedImages(
 ): Promise<ExamplePool> {
   const progress = createProgressLine('run')
   const addNote = (line: string) => runNotes.includes(line) || runNotes.push(line)
-  const isLegacy = usesLegacyPipeline(config)
   const { folder, base, files, sources, labels, classes, owners, leftOut, notes } = listing
   const { classNames } = config
   if (classNames.length !== classes.length) {
@@ -232,7 +219,7 @@ async function loadListedImages(
   }
   addNote(describeClasses(listing, classNames))
   for (const note of notes) addNote(note)
-  const keptSplit = getRunBehavior(config).keepsGivenSplit ? split : null
+  const keptSplit = config.testSplit === 'auto' ? split : null
   const splitNames = [...new Set(listing.splits)].filter((name) => name !== null)
   if (keptSplit) addNote(keptSplit.note)
   else if (splitNames.length > 1)
@@ -257,7 +244,6 @@ async function loadListedImages(
     sources,
     imageShape,
     reportProgress,
-    isLegacy,
   )
   if (grayedCount > 0)
     addNote(
@@ -265,12 +251,7 @@ async function loadListedImages(
     )
   for (const note of describeCropping(sizes)) addNote(note)
   const embeddings = getModality(config).needsBackbone
-    ? await embedImageFiles(
-        sources,
-        { threads, showMessage: progress.print },
-        reportProgress,
-        isLegacy,
-      )
+    ? await embedImageFiles(sources, { threads, showMessage: progress.print }, reportProgress)
     : undefined
   const unreadableFiles = [...unreadable].map(
     ([position, reason]): LeftOutFile => ({

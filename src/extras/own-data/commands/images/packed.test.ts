@@ -181,7 +181,7 @@ describe('.npz', () => {
   })
 
   it('measures the statistics of the training images at their size in new runs, unless the settings rule that out', async () => {
-    const { config, shards } = await read(gray, { ...inOrder, pictureSize: '5' })
+    const { config, shards } = await read(gray, { ...inOrder, imageSize: '5' })
     expect([...shards[0].images.subarray(0, 150)]).toEqual(valuesOf(train, 'NHW'))
     // 71 / 255, and the root of 100 · 35 / 12 + 400 · 2 + 9 · 2 over 255
     expect(config.imageStatistics).toBe('0.2784/0.1306')
@@ -189,7 +189,7 @@ describe('.npz', () => {
       { defaults: '7' },
       { model: 'cnn' },
       { model: 'cnn-tiny' },
-      { privacy: 'noise', algorithm: 'fedavg' },
+      { privacy: 'dp', algorithm: 'fedavg' },
     ]
     for (const flags of others)
       expect(

@@ -46,8 +46,6 @@ export async function decodeImageFiles(
   files: readonly ImageSource[],
   shape: ImageShape,
   onProgress?: (doneCount: number) => void,
-  /** scales with sharp, as `pipelineVersion` 5 does */
-  isLegacy = false,
 ): Promise<DecodedImages> {
   const bytesPerImage = countImageBytes(shape)
   const images = new Uint8Array(files.length * bytesPerImage)
@@ -57,7 +55,7 @@ export async function decodeImageFiles(
   let doneCount = 0
   let grayedCount = 0
   await runOnAllCores(files, async (file, i) => {
-    const result = await decodeImage(file, shape, isLegacy, ({ width, height }, pixels) => {
+    const result = await decodeImage(file, shape, ({ width, height }, pixels) => {
       sizes.push({ width, height })
       const [, , channels] = shape
       if (channels === 1 && hasColor(pixels)) grayedCount++
@@ -80,7 +78,6 @@ export async function decodeImageFiles(
 async function decodeImage(
   imageSource: ImageSource,
   shape: ImageShape,
-  isLegacy: boolean,
   onRead: (size: Size, pixels: Pixels) => void,
 ): Promise<{ image: Uint8Array; isCutOff: boolean } | LeftOutFile['reason']> {
   // A string is a path if it was given directly, but a reason for failure if a function returned it.
@@ -92,7 +89,7 @@ async function decodeImage(
     return { image: toModelImage(pixels, shape), isCutOff: false }
   }
   if (typeof file === 'object' && 'data' in file) return acceptPixels(file)
-  const smallPngPixels = typeof file === 'object' && !isLegacy && decodeSmallPng(file)
+  const smallPngPixels = typeof file === 'object' && decodeSmallPng(file)
   if (smallPngPixels) return acceptPixels(smallPngPixels)
   // sharp is loaded here, because only runs with own images need it, and it may not be installed.
   const { default: sharp } = await import('sharp')
@@ -100,9 +97,7 @@ async function decodeImage(
     const { format, width, height } = await sharpImage.metadata()
     // Applies the EXIF orientation.
     sharpImage.rotate()
-    if (isLegacy)
-      sharpImage.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
-    else if (format === 'jpeg')
+    if (format === 'jpeg')
       sharpImage.resize(REDUCED_JPEG_SIDE, REDUCED_JPEG_SIDE, {
         fit: 'outside',
         withoutEnlargement: true,
@@ -112,7 +107,7 @@ async function decodeImage(
       .raw()
       .toBuffer({ resolveWithObject: true })
     onRead({ width, height }, { ...info, data })
-    return isLegacy ? data : toModelImage({ ...info, data }, shape)
+    return toModelImage({ ...info, data }, shape)
   }
   const tryDecode = (sharpImage: Sharp) => decodeWithSharp(sharpImage).catch(() => null)
   const completeImage = await tryDecode(sharp(file))

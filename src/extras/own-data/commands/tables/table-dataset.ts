@@ -12,7 +12,6 @@ import {
   parseTableLayout,
   quoteValue,
   sum,
-  usesLegacyPipeline,
 } from '../../../../engine/index.ts'
 import {
   computeColumnImportance,
@@ -73,7 +72,7 @@ export async function openTableDataset(
     { ...inheritedFlags, ...explicitFlags },
     {
       layout,
-      isLegacy: layout ? !layout.version : usesLegacyPipeline(givenSettings, flags.defaults),
+      isLegacy: earlierLayout ? !earlierLayout.version : false,
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )

@@ -85,19 +85,20 @@ it.each([
   )
 })
 
-it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { defence: 'median' }])(
-  'turns off the default secure aggregation for %j',
-  async (flags) => {
-    const { config, lines } = await planned('hospitals', flags)
-    expect([config.privacy.id, ...lines]).toEqual([
-      'none',
-      expect.stringContaining('Secure aggregation is off'),
-    ])
-    await expect(planned('hospitals', { ...flags, privacy: 'masks' })).rejects.toThrow(
-      'allowed with',
-    )
-  },
-)
+it.each([
+  { algorithm: 'd-sum' },
+  { algorithm: 'gmc', compressor: 'top-k' },
+  { robustAggregation: 'median' },
+])('turns off the default secure aggregation for %j', async (flags) => {
+  const { config, lines } = await planned('hospitals', flags)
+  expect([config.privacy.id, ...lines]).toEqual([
+    'none',
+    expect.stringContaining('Secure aggregation is off'),
+  ])
+  await expect(planned('hospitals', { ...flags, privacy: 'secure-aggregation' })).rejects.toThrow(
+    'allowed with',
+  )
+})
 
 it.each([
   [

@@ -121,13 +121,13 @@ function Status({
 }
 
 /**
- * Offers to fine-tune the backbone after a linear probe (`startFrom: 'photos'`), if that will
+ * Offers to fine-tune the backbone after a linear probe (`startFrom: 'backbone'`), if that will
  * probably gain accuracy.
  */
 function FineTuningOffer({ nextRun }: { nextRun: NextRun }) {
   const mayGain = useLab(
     ({ run, room, metrics }) =>
-      run?.config.startFrom === 'photos' &&
+      run?.config.startFrom === 'backbone' &&
       isWorthFineTuning(
         countTrainingImages(room),
         findLatestResult(metrics)?.accuracy.averaged ?? 1,

@@ -65,7 +65,7 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
     workers: 3,
   })
   const drawn = generateSketches('Fish', 5).map((picture) =>
-    resizeStoredImage(picture, config.pictureSize),
+    resizeStoredImage(picture, config.imageSize),
   )
   const images = new Uint8Array(drawn.length * drawn[0].length)
   drawn.forEach((picture, i) => images.set(picture, i * picture.length))
@@ -85,7 +85,7 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
   })
   const { together } = await predictWithAllModels(
     { together: models[models.length - 1], own: null, alone: null },
-    rasterizeStrokes(house, config.pictureSize),
+    rasterizeStrokes(house, config.imageSize),
   )
   expect(together?.indexOf(Math.max(...together))).toBe(2)
 })

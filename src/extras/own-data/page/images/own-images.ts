@@ -57,10 +57,10 @@ export function captureImage(
 export function capturePixels(pixels: Pixels, keepsHighResolution: boolean): Uint8Array {
   // If the settings form asks for a non-standard size, as for an imported model, images are stored
   // in that size.
-  const { layers, pictureSize } = useLab.getState().draft
+  const { layers, imageSize } = useLab.getState().draft
   const side = Math.min(
     MAX_IMAGE_SIZE,
-    Number(pictureSize ?? findImportedInputShape(String(layers))?.[0]),
+    Number(imageSize ?? findImportedInputShape(String(layers))?.[0]),
   )
   const isCustomSize =
     Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isStandardImageSize(side)
@@ -122,7 +122,7 @@ export function listLabeledImages(
 
 /** Returns the examples from which this tab's worker learns in a run. */
 export function buildOwnImageExamples(
-  config: Pick<RunConfig, 'classNames' | 'pictureSize'>,
+  config: Pick<RunConfig, 'classNames' | 'imageSize'>,
 ): Examples {
   const ownImages = listLabeledImages(config.classNames)
   const { imageShape } = resolveOwnImageFormat(config)

@@ -72,25 +72,25 @@ it('builds the next run for the training mode, and keeps the layers and image si
   expect(buildNextRunSettings(room, { from: 'pixels', size: 32 })).toMatchObject({
     ...common,
     model: 'cnn-tiny',
-    pictureSize: 32,
+    imageSize: 32,
   })
   expect(buildNextRunSettings(room, { from: 'embeddings' })).toMatchObject({
     ...common,
     model: 'logistic',
-    startFrom: 'photos',
-    pictureSize: 64,
+    startFrom: 'backbone',
+    imageSize: 64,
   })
   expect(buildNextRunSettings(room, { from: 'fine-tuning' })).toMatchObject({
     ...common,
     model: 'dinov2-small',
-    pictureSize: 64,
+    imageSize: 64,
   })
-  const config = parseRunConfig({ ...common, model: 'cnn', pictureSize: 64 })
+  const config = parseRunConfig({ ...common, model: 'cnn', imageSize: 64 })
   const { size, stateSize } = buildBaseModel(config)
   const opened = toTrainedModel(config, new Float32Array(size + stateSize))
   expect(buildNextRunSettings(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({
     model: 'cnn',
-    pictureSize: 64,
+    imageSize: 64,
     startFrom: 'scratch',
   })
 })

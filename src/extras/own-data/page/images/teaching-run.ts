@@ -32,14 +32,14 @@ export const buildScratchSettings = (
   classNames: string[],
   workerCount: number,
   imageCount: number,
-  pictureSize: RunConfig['pictureSize'] = 32,
+  imageSize: RunConfig['imageSize'] = 32,
 ): RunConfigInput => ({
   model: 'cnn-tiny',
   batchSize: BATCH_SIZE,
   steps: 200,
   dataset: 'own',
   classNames,
-  pictureSize,
+  imageSize,
   algorithm: { id: 'pr-sgd-m', localSteps: 5 },
   trainImages: countEpochExamples(imageCount, workerCount, BATCH_SIZE),
   schedule: 'cosine',
@@ -57,7 +57,7 @@ export const buildLinearProbeSettings = (
   imageCount: number,
 ): RunConfigInput => ({
   ...buildScratchSettings(classNames, workerCount, imageCount, 64),
-  startFrom: 'photos',
+  startFrom: 'backbone',
   model: 'logistic',
 })
 
@@ -161,7 +161,7 @@ export const countTrainingImages = (room: LabState['room']): number =>
 export function chooseImageSize(
   room: LabState['room'],
   wantsLargeImages: boolean,
-): { size: RunConfig['pictureSize']; text: string } {
+): { size: RunConfig['imageSize']; text: string } {
   if (!wantsLargeImages) return { size: 32, text: teachTexts.smallImagesHint }
   const slowest = listTrainers(room).reduce(
     (slowest, { name, self: isSelf, largePicturesSeconds: seconds }) =>
@@ -220,7 +220,7 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
  * How a room learns: from pixels, from the backbone's embeddings, or by fine-tuning the backbone.
  */
 export type TrainingMode =
-  | { from: 'pixels'; size: RunConfig['pictureSize'] }
+  | { from: 'pixels'; size: RunConfig['imageSize'] }
   | { from: 'embeddings' }
   | { from: 'fine-tuning' }
 

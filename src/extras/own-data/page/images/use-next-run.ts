@@ -34,7 +34,7 @@ export function useNextRun(onStart: () => void) {
   const [sizeChoice, setUsesLargeImages] = useState<boolean | null>(null)
   // `photos` is the stored name for starting from the pretrained backbone.
   const usesLargeImages =
-    sizeChoice ?? (lastConfig?.pictureSize === 64 && lastConfig.startFrom !== 'photos')
+    sizeChoice ?? (lastConfig?.imageSize === 64 && lastConfig.startFrom !== 'backbone')
   const imageSize = chooseImageSize(room, usesLargeImages)
   const canStart = advice.blocker === null && !isLockedByOther
 

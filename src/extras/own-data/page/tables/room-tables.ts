@@ -148,7 +148,7 @@ export async function configureTables(
   const { match, choice, isMasked, isSimulated } = useNextTables.getState()
   const settings: RunConfigInput = {
     ...(model && { model }),
-    ...(isPrivate && { privacy: { id: isMasked ? 'masks-and-noise' : 'noise' } }),
+    ...(isPrivate && { privacy: { id: isMasked ? 'secure-aggregation-and-dp' : 'dp' } }),
   }
   const localTables = isSimulated && match && getWorkerTables(match.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })

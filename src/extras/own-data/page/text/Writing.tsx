@@ -134,7 +134,7 @@ function Sample({
       )
     )
   }
-  const canaryCode = parseCanary(run.config.secret)?.code
+  const canaryCode = parseCanary(run.config.canary)?.code
   const renderExposure = (canaryExposure: Exposure | null | undefined) =>
     canaryCode &&
     canaryExposure && <p className="likelier">{words.canaryRank(canaryCode, canaryExposure)}</p>

@@ -24,8 +24,8 @@ import { writingTexts } from './texts.ts'
  * text. With one, the prompt is its prefix, so that the model may reveal the code. For the users'
  * own texts, which can be about anything, the prompt is empty.
  */
-const choosePrompt = ({ dataset, secret }: RunConfig) =>
-  parseCanary(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
+const choosePrompt = ({ dataset, canary }: RunConfig) =>
+  parseCanary(canary)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
 /** About two lines. */
 const SAMPLE_CHARACTERS = 160
 /** The same for all samples and tabs: what changes between two samples is the model. */
@@ -77,7 +77,7 @@ export function startTextSampling(generateText = generateTextInThread): void {
       const request = {
         trained: toTrainedModel(run.config, weights),
         beginning,
-        secret: parseCanary(run.config.secret),
+        secret: parseCanary(run.config.canary),
         temperature: DEFAULT_TEMPERATURE,
         seed: SEED,
         maxCharacters: SAMPLE_CHARACTERS,

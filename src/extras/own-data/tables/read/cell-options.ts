@@ -29,7 +29,7 @@ export interface CellOptions {
   types?: readonly { name: string; type: ColumnType }[]
   /** the names by which notes refer to these options */
   optionNames?: OptionNames
-  /** whether to read by the older rules, which runs of `pipelineVersion` 5 need */
+  /** whether to read by the rules of layout 1, which stored models and checkpoints need */
   isLegacy?: boolean
 }
 

@@ -79,7 +79,7 @@ export class TableBuilder {
 
   /**
    * @param separator null for an Excel file, whose cells cannot shift into other columns
-   * @param options with `isLegacy`, cells are read by the older rules of `pipelineVersion` 5
+   * @param options with `isLegacy`, cells are read by the rules of layout 1
    * @param minRowCount a lower bound on the number of rows, if one is known
    */
   constructor(

@@ -38,7 +38,7 @@ export const pflCifar10: Claim = {
       { base: { ...pflBase, rounds: 3_000, alpha: 0.1 }, axes: { partition: 'dirichlet' } },
       {
         base: { ...pflBase, rounds: 3_000, alpha: 0.1 },
-        axes: { partition: 'dirichlet', clipClients: 10 },
+        axes: { partition: 'dirichlet', clientClipNorm: 10 },
       },
     ],
   },
@@ -48,12 +48,12 @@ export const pflCifar10: Claim = {
       { title: 'IID', row: { partition: 'iid' }, accuracy: '-' },
       {
         title: 'Dirichlet 0.1',
-        row: { partition: 'dirichlet', clipClients: undefined },
+        row: { partition: 'dirichlet', clientClipNorm: undefined },
         accuracy: '-',
       },
       {
         title: 'Dirichlet 0.1, clients clipped at 10',
-        row: { partition: 'dirichlet', clipClients: 10 },
+        row: { partition: 'dirichlet', clientClipNorm: 10 },
         accuracy: '-',
       },
     ],

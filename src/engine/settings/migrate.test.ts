@@ -148,7 +148,7 @@ it('stores a configuration with its version, and refuses a newer version', () =>
   expect(toStoredConfig(config)).toEqual({ version: 3, ...config })
   const newer = [
     { algorithm: { id: 'diloco' } },
-    { defence: 'median', topology: 'complete' },
+    { robustAggregation: 'median', topology: 'complete' },
     { algorithm: { id: 'fedadagrad' } },
   ].map(parseRunConfig)
   expect(newer.map((settings) => toStoredConfig(settings).version)).toEqual([4, 4, 5])

@@ -1,0 +1,307 @@
+/*
+ * Turns the settings that any release has stored into those of today. This is the only code that
+ * knows earlier versions: every reader of a file, link, lesson, sweep or checkpoint calls it first.
+ * It renames, and writes out the values that were defaults once and must survive.
+ *
+ *     migrateSettings({ version: 2, algorithm: 'gt-dsum', shift: 'blur' }).values
+ *     // { 'algorithm.momentumChanges': 'each-step', 'algorithm.id': 'gt-dsum', featureSkew: 'blur' }
+ *
+ * docs/reference/compatibility.md says what each kind of input keeps. When you change a default,
+ * raise `CONFIG_VERSION`, and write the former value out here.
+ */
+
+import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
+import { truncateText } from '../base/errors.ts'
+import { getOwnIndices } from '../data/own-indices.ts'
+import { hasSmallUnevenShards, hasUnequalGroups, MIN_ALPHA } from '../data/partition.ts'
+import { findUserData } from '../modalities/index.ts'
+import { findDifferentialPrivacy, isPrivacySwitch } from '../protection/privacy.ts'
+import { freezesBatchNorm } from './constraints/training.ts'
+import { ConfigError, createConfigIssue, type SettingNote } from './errors.ts'
+import { usesClientSampling } from './fields/clients.ts'
+import type { RunConfig } from './fields/index.ts'
+import { addDerivedSettings, mergeLayers } from './layers.ts'
+import { findMinimalChoices } from './minimal-choices.ts'
+import { findRenamedValue, renamedSettings } from './old-names.ts'
+import {
+  filterValues,
+  isCompleteConfig,
+  isObject,
+  parseChoices,
+  type SettingValues,
+  toSettingPath,
+} from './paths.ts'
+import { isCifar } from './recipes/cifar.ts'
+import { hasModelRecipe } from './recipes/model.ts'
+import { namedRecipes, recipeNames } from './recipes/named.ts'
+import { tryResolveConfig } from './resolve.ts'
+import type { SettingsFile } from './types.ts'
+
+export const CONFIG_VERSION = 11
+
+export const isConfigVersion = (version: unknown): version is number =>
+  Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
+
+interface MigrationOptions {
+  /**
+   * Whether settings without a version must have today's names. In a file or link they need not,
+   * because the first release wrote its links without a version.
+   */
+  isFromProgram?: boolean
+  /** Converts values that are still text, once the settings have today's names. */
+  parseValues?(values: SettingValues): SettingValues
+}
+
+/**
+ * Returns stored settings in today's terms. Unknown names and invalid values are left for the
+ * resolver to report.
+ * @throws ConfigError if the input is no object, or its version is unknown
+ */
+export function migrateSettings(input: unknown, options: MigrationOptions = {}): SettingsFile {
+  const { isFromProgram = false, parseValues = (values) => values } = options
+  const { version, values, choices } = splitOffVersion(input, isFromProgram)
+  if (version === CONFIG_VERSION || (version === undefined && isFromProgram))
+    return { values: parseValues(values), choices, notes: [] }
+  const renamed = rename(values, version ?? CONFIG_VERSION)
+  const stored = { ...renamed, values: parseValues(renamed.values) }
+  if (isCompleteConfig(values)) return { values: completeAsStored(stored), notes: [] }
+  return {
+    values: { ...findFormerValues(stored), ...stored.values },
+    notes: explainTodaysRecipes(stored),
+  }
+}
+
+/**
+ * Reads the configuration of a run that has begun, without applying recipes or constraints. The
+ * result has `earlierTrainer` if today's trainer may compute other bits from it.
+ * @throws ConfigError if it is not a configuration
+ */
+export function readPastConfig(input: unknown): RunConfig {
+  const { version = CONFIG_VERSION, values: storedValues } = splitOffVersion(input, false)
+  const stored = version < CONFIG_VERSION ? rename(storedValues, version) : undefined
+  const values = stored ? completeAsStored(stored) : storedValues
+  // The first releases allowed any positive alpha. Such a value bypasses the schema's minimum.
+  const { alpha } = values
+  const hasTinyAlpha = typeof alpha === 'number' && alpha > 0 && alpha < MIN_ALPHA
+  const merged = mergeLayers([
+    { origin: 'user', values: { ...values, ...(hasTinyAlpha && { alpha: MIN_ALPHA }) } },
+  ])
+  if (merged.issues.length > 0) throw new ConfigError(merged.issues)
+  const unknownPath = Object.keys(values).find(
+    (path) => !(path in merged.values || isPrivacySwitch(path)),
+  )
+  if (unknownPath !== undefined)
+    throw new ConfigError([{ field: truncateText(unknownPath), message: 'unknown field' }])
+  const hasEarlierTrainer = stored
+    ? differsFromTodaysTrainer(merged.config, stored)
+    : isObject(input) && input.earlierTrainer === true
+  return {
+    ...addDerivedSettings(merged.config),
+    ...(hasTinyAlpha && { alpha }),
+    ...(hasEarlierTrainer && { earlierTrainer: true }),
+  }
+}
+
+/**
+ * Migrates a model's provenance, which is JSON. Its `split` says how the test examples were chosen.
+ * Up to version 10, the user's own data was always drawn in groups of ten.
+ */
+export function migrateProvenance(json: string): string {
+  try {
+    const provenance = JSON.parse(json)
+    const { drawVersion, pipelineVersion, ...split } = provenance.split ?? {}
+    if (pipelineVersion === undefined) return json
+    const formerRules = { dirichletGroups: 'tens', testSplit: toTestSplit(pipelineVersion) }
+    return JSON.stringify({ ...provenance, split: { ...split, ...formerRules } })
+  } catch {
+    // The reader of the provenance reports that it is damaged.
+    return json
+  }
+}
+
+/** @returns `version` is undefined if the settings name none, and so mean today */
+function splitOffVersion(input: unknown, isFromProgram: boolean) {
+  const { version: statedVersion, choices, ...fields } = parseChoices(input)
+  // Files of up to version 10 could also give their version as `defaults`.
+  const { defaults, ...fieldsOfFile } = fields
+  const values = isFromProgram || statedVersion !== undefined ? fields : fieldsOfFile
+  const givenVersion = statedVersion ?? (isFromProgram ? undefined : defaults)
+  // The first release stored its configurations without a version. Today's have `dirichletGroups`.
+  const isOfFirstRelease = isCompleteConfig(values) && !('dirichletGroups' in values)
+  const version = unquoteNumber(givenVersion) ?? (isOfFirstRelease ? 0 : undefined)
+  if (version === undefined || isConfigVersion(version))
+    return { version, values, choices: choices === undefined ? undefined : parseChoices(choices) }
+  const reason = `this Tabswarm reads versions 0 to ${CONFIG_VERSION}. Update it to open what a newer one has written`
+  throw new ConfigError([createConfigIssue('version', givenVersion, reason)])
+}
+
+/** Converts digits to a number, because links have text, and people put numbers in quotes. */
+const unquoteNumber = (value: unknown) =>
+  typeof value === 'string' && /^\s*\d+\s*$/.test(value) ? Number(value) : value
+
+/** Settings of an earlier version, under today's names. */
+interface RenamedSettings {
+  version: number
+  values: SettingValues
+  /** The settings that selected an earlier trainer, draw of shards, or preparation of own data. */
+  switches: { trainerVersion?: unknown; drawVersion?: unknown; pipelineVersion?: unknown }
+}
+
+function rename(storedValues: SettingValues, version: number): RenamedSettings {
+  const { trainerVersion, drawVersion, pipelineVersion, ...settings } = storedValues
+  const entries = Object.entries(settings).map(([name, value]) => {
+    const standardName = renamedSettings.get(name)
+    const path = standardName ? toSettingPath(standardName) : name
+    if (standardName && path in settings) {
+      const reason = `${standardName} is the same setting, and is given too; allowed: one of them`
+      throw new ConfigError([createConfigIssue(name, value, reason)])
+    }
+    if (path === 'parent' && typeof value === 'string') return [path, migrateProvenance(value)]
+    return [path, findRenamedValue(path, value) ?? value]
+  })
+  const switches = { trainerVersion, drawVersion, pipelineVersion }
+  return { version, values: Object.fromEntries(entries), switches }
+}
+
+/** Returns the switches as numbers, with the defaults that they had in their version. */
+const readSwitches = ({ version, switches }: RenamedSettings) => ({
+  trainer: Number(switches.trainerVersion ?? (version <= 6 ? 6 : 7)),
+  draw: Number(switches.drawVersion ?? (version <= 4 ? 4 : 5)),
+  pipeline: Number(switches.pipelineVersion ?? (version <= 5 ? 5 : 6)),
+})
+
+function toTestSplit(pipelineVersion: unknown): RunConfig['testSplit'] {
+  if (Number(pipelineVersion) <= 5) return 'ungrouped'
+  return Number(pipelineVersion) === 6 ? 'pooled' : 'auto'
+}
+
+/** Returns the plain defaults, which no recipe has changed, in which a version differs from today. */
+function getFormerDefaults(run: RunConfig, version: number): SettingValues {
+  return {
+    ...(version <= 0 && { evaluateAveraged: 'always', 'algorithm.nesterov': false }),
+    ...(version <= 1 && { evaluateBetweenRounds: false }),
+    ...(version <= 2 && { 'algorithm.momentumChanges': 'each-step' }),
+    ...(version <= 3 && { 'algorithm.weighted': false }),
+    ...(version <= 3 && run.robustAggregation !== 'none' && { byzantineBound: 'fixed-share' }),
+    ...(version <= 4 && run.algorithm.id === 'fedadagrad' && { 'algorithm.outerBeta': 0.9 }),
+    ...(version <= 5 && { 'algorithm.overSenders': false }),
+  }
+}
+
+/** Fills what the values leave out with the plain defaults of their version. */
+function addPlainDefaults(values: SettingValues, version: number): RunConfig {
+  const merge = (defaults: SettingValues) =>
+    mergeLayers([{ origin: 'user', values: { ...defaults, ...values } }]).config
+  return addDerivedSettings(merge(getFormerDefaults(merge({}), version)))
+}
+
+const dependsOnGroups = (run: RunConfig) =>
+  hasUnequalGroups(run.partition, run.clients || run.workers)
+
+/** Returns every setting of a stored configuration, also those that were added after it. */
+function completeAsStored(stored: RenamedSettings): SettingValues {
+  const { version, values } = stored
+  const run = addPlainDefaults(values, version)
+  const { draw, pipeline } = readSwitches(stored)
+  const hasUserData = findUserData(run) !== undefined
+  // A given test set exists only for images, so other data was split as today from pipeline 6 on.
+  const hasFormerSplit = hasUserData && (run.dataset === 'own' || pipeline <= 5)
+  return {
+    ...parseChoices(run),
+    ...(dependsOnGroups(run) && (draw <= 5 || hasUserData) && { dirichletGroups: 'tens' }),
+    ...(hasFormerSplit && { testSplit: toTestSplit(pipeline) }),
+    ...(version <= 6 && hasUserData && findDifferentialPrivacy(run) && { repeatableNoise: true }),
+    ...values,
+  }
+}
+
+/** Whether a stored run was trained in a way whose results today's trainer may not repeat bitwise. */
+function differsFromTodaysTrainer(run: RunConfig, stored: RenamedSettings): boolean {
+  const { trainer, draw, pipeline } = readSwitches(stored)
+  const meanShardSize = (run.trainImages - run.heldOutImages) / (run.clients || run.workers)
+  const dependsOnDraw =
+    (usesClientSampling(run) && run.candidates > 0) || hasSmallUnevenShards(run, meanShardSize)
+  return (
+    (trainer <= 6 && dependsOnTrainer6(run)) ||
+    // Frozen BatchNorm was not folded into its convolution, which rounds differently.
+    (trainer <= 7 && freezesBatchNorm(run)) ||
+    (draw <= 4 && dependsOnDraw) ||
+    // The user's images were scaled in another way.
+    (pipeline <= 5 && run.dataset === 'own')
+  )
+}
+
+/** Whether a run uses any of the parts that trainer 6 computed differently. */
+function dependsOnTrainer6(run: RunConfig): boolean {
+  const { partners, reliesOnConservedSum, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
+  return (
+    ['adamw', 'muon', 'muon-sgd'].includes(getEffectiveOptimizer(run).id) ||
+    (run.compressUpdates && partners === 'neighbors') ||
+    (run.dropRate > 0 && Boolean(reliesOnConservedSum)) ||
+    (run.freezeBatchNorm > 0 && Boolean(commonModel)) ||
+    (run.calibrationImages > 0 && partners === 'nobody') ||
+    run.personal !== 'none' ||
+    (run.fineTuneSteps > 0 && recipe?.rateFactor !== undefined)
+  )
+}
+
+/** Nothing that a link or partial file leaves out is an error yet, as in the form. */
+const LENIENT = { frontEnd: 'form' } as const
+
+/**
+ * Returns the values that a link or partial file leaves out, and that it would not get today. They
+ * become choices of its user.
+ */
+function findFormerValues(stored: RenamedSettings): SettingValues {
+  const { version, values, switches } = stored
+  const today = tryResolveConfig(values, LENIENT)
+  const run = today.config
+  const hadGroupsOfTen = Number(switches.drawVersion ?? (version <= 8 ? 5 : 6)) <= 5
+  const switchValues = {
+    ...(hadGroupsOfTen && dependsOnGroups(run) && { dirichletGroups: 'tens' }),
+    ...(switches.pipelineVersion !== undefined && {
+      testSplit: toTestSplit(switches.pipelineVersion),
+    }),
+  }
+  if (version === CONFIG_VERSION) return switchValues
+  // Up to version 5 there were no recipes, so all but the model had its plain default.
+  if (version <= 5 && !('recipe' in values)) {
+    const plainRun = addPlainDefaults({ model: run.model, ...switchValues, ...values }, version)
+    return findMinimalChoices(parseChoices(plainRun), LENIENT, values)
+  }
+  const formerValues = {
+    ...(isCifar(run) && getCifarSizesOfVersion10(run, values)),
+    ...(run.dataset === 'own' && run.model === 'cnn-tiny' && { imageStatistics: 'cifar10' }),
+    ...(run.algorithm.id === 'own-rule' && { compressUpdates: false }),
+  }
+  const isSuggestedToday = (path: string) => !['schema', 'user'].includes(today.origins[path])
+  // The test set is named even if it has today's size, because that also decides how it is used.
+  const changedValues = filterValues(formerValues, isSuggestedToday)
+  return { ...switchValues, ...changedValues }
+}
+
+/** Up to version 10, only models with a recipe got all of CIFAR, and few runs all test images. */
+function getCifarSizesOfVersion10(run: RunConfig, values: SettingValues): SettingValues {
+  const recipeName = recipeNames.find((name) => name === values.recipe)
+  const recipeChoices: SettingValues = recipeName ? namedRecipes[recipeName].choices : {}
+  if (run.startFrom === 'backbone' && !recipeName) return {}
+  const hadAllImages = hasModelRecipe(run, values) && !usesClientSampling(run)
+  const sampleSize = hadAllImages && run.trainImages === 50_000 ? 1_000 : 500
+  return {
+    ...(!hadAllImages &&
+      !recipeChoices.trainImages && {
+        trainImages: Math.max(10_000, getOwnIndices(run)?.end ?? 0),
+      }),
+    ...(!recipeChoices.testImages && {
+      testImages: recipeChoices.dataset === run.dataset ? 10_000 : sampleSize,
+    }),
+  }
+}
+
+/** Returns a note if recipes fill in other values than they did in the settings' own version. */
+function explainTodaysRecipes({ version, values }: RenamedSettings): SettingNote[] {
+  const mayDiffer = 'recipe' in values ? version <= 9 : version === 6 && isCifar(values)
+  if (!mayDiffer) return []
+  const text = `These settings are of version ${version}. What they leave to a recipe gets today’s values.`
+  return [{ field: 'version', text }]
+}
