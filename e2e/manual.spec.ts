@@ -33,7 +33,7 @@ test('the lab leads to its manual, which keeps the lab’s dark colors, and fits
   )
 })
 
-test('below a path, and without any other host, the manual has its search, formulas and earlier addresses', async ({
+test('below a path, and without any other host, the manual has its search and formulas', async ({
   browser,
 }) => {
   const files = express.static(await buildManual(), {
@@ -48,7 +48,7 @@ test('below a path, and without any other host, the manual has its search, formu
   page.on('console', (message) => message.type() === 'error' && problems.push(message.text()))
   page.on('request', (request) => request.url().startsWith(lab) || problems.push(request.url()))
   try {
-    await page.goto(`${lab}manual/docs/guides/lora.html#ffa-lora-and-privacy`)
+    await page.goto(`${lab}manual/docs/guides/resnet-vit.html#ffa-lora-and-privacy`)
     await expect(page.getByRole('heading', { name: 'FFA-LoRA and privacy' })).toBeInViewport()
     // The outline appears once the page's scripts run.
     await page.locator('.has-outline').waitFor()
@@ -68,15 +68,6 @@ test('below a path, and without any other host, the manual has its search, formu
       )
     expect(await violations(page)).toEqual([])
     expect(problems).toEqual([])
-    for (const [before, now] of Object.entries({
-      'records.html': 'cifar10.html#leaderboard',
-      'guides/assignments.html#what-to-expect': 'guides/teaching.html#assignments',
-      'reference/files.html#the-trainers-version':
-        'reference/compatibility.html#the-trainers-version',
-    })) {
-      await page.goto(`${lab}manual/docs/${before}`)
-      await expect(page).toHaveURL(`${lab}manual/docs/${now}`)
-    }
   } finally {
     await page.close()
     host.close()

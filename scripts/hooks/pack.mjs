@@ -4,13 +4,11 @@
 // nothing to pack. It can be recognized by npm_package_resolved, which only contains the folder's
 // path if the folder becomes a package.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { cp } from 'node:fs/promises'
 import path from 'node:path'
 import { remove } from '../../setup/files.mjs'
 import { filesIn, projectFolder, runScript, setUp } from '../../setup/index.mjs'
 import { bundleLab } from '../run-lab.mjs'
 
-const FONT = 'KaTeX_SansSerif-Regular.ttf'
 const lib = path.join(projectFolder, 'lib')
 /**
  * Packages that are not part of the bundle, because they are large or differ between systems. npm
@@ -52,11 +50,6 @@ await runScript(async () => {
     'src/library/playwright.d.ts',
   ])
     copyForRequire(file)
-  // Programs can import every file of the package, and earlier releases had this one there.
-  await cp(
-    path.join(projectFolder, 'src/extras/experiments/figures', FONT),
-    path.join(projectFolder, 'src/export', FONT),
-  )
 })
 
 /**

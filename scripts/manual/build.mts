@@ -9,7 +9,7 @@ import path from 'node:path'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { build } from 'vitepress'
 import { Logo } from '../../src/app/base/widgets/Logo.tsx'
-import { asIndex, headingsOf, hrefOf, movedPages, pages } from './pages.mts'
+import { asIndex, pages } from './pages.mts'
 
 const root = path.resolve(process.argv[2])
 const { dirname, join } = path.posix
@@ -35,23 +35,6 @@ for (const page of all) {
   write(
     asIndex(page),
     readFileSync(page, 'utf8').replaceAll(/\[([^[\]]*)\]\((?!\w+:)([^)#]+)([^)]*)\)/g, linked),
-  )
-}
-
-// A refresh would lose the anchor. The script keeps it if the new page has it too.
-write(
-  'public/docs/moved.js',
-  `const link = document.links[0]
-if (link.dataset.anchors.split(' ').includes(location.hash)) link.hash = location.hash
-location.replace(link)`,
-)
-for (const [page, now] of Object.entries(movedPages)) {
-  const anchors = headingsOf(`docs/${now.split('#')[0]}.md`).map(({ id }) => `#${id}`)
-  write(
-    `public/docs/${page}.html`,
-    `<!doctype html><title>Moved</title><link rel="icon" href="data:,">
-<a href="${hrefOf(page, now)}" data-anchors="${anchors.join(' ')}">This page has moved.</a>
-<script src="${hrefOf(page, 'moved.js')}"></script>`,
   )
 }
 

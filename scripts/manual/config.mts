@@ -8,8 +8,8 @@ import path from 'node:path'
 import { tex } from '@mdit/plugin-tex'
 import { slug } from 'github-slugger'
 import katex from 'katex'
-import { defineConfig, type HeadConfig } from 'vitepress'
-import { hrefOf, movedSections, sidebar } from './pages.mts'
+import { defineConfig } from 'vitepress'
+import { sidebar } from './pages.mts'
 
 /** Where the lab keeps the choice between light and dark. */
 const SCHEME_KEY = 'mantine-color-scheme-value'
@@ -21,15 +21,6 @@ const withScriptsInFiles = (html: string, page: string, outDir: string) =>
     writeFileSync(file, code.replace('vitepress-theme-appearance', SCHEME_KEY))
     return `<script${attributes} src="${path.relative(path.dirname(page), file).replaceAll(path.sep, '/')}"></script>`
   })
-
-const redirectsOf = (page: string) =>
-  Object.entries(movedSections[page] ?? {}).map(
-    ([anchor, now]): HeadConfig => [
-      'script',
-      {},
-      `if (location.hash === '#${anchor}') location.replace('${hrefOf(page, now)}')`,
-    ],
-  )
 
 export default (logo: string) =>
   defineConfig({
@@ -53,7 +44,6 @@ export default (logo: string) =>
       outline: [2, 3],
       search: { provider: 'local' },
     },
-    transformHead: ({ page }) => redirectsOf(page.replaceAll(/^docs\/|\.md$/g, '')),
     transformHtml: (html, page, { siteConfig }) =>
       withScriptsInFiles(html, page, siteConfig.outDir),
     vite: {

@@ -9,7 +9,7 @@ import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { parseRunConfig } from '../../src/engine/index.ts'
 import { readSweepResults } from '../../src/extras/experiments/commands/report/files.ts'
 import { buildReport } from '../../src/extras/experiments/commands/report/page.ts'
-import { headingsOf, movedPages, movedSections, proseOf } from '../manual/pages.mts'
+import { headingsOf, proseOf } from '../manual/pages.mts'
 import { rowsOf, storedSweep } from '../tools/headlines/main-models.mts'
 import { findMedianSeed } from '../tools/headlines/paper-races.mts'
 import { resultFiles } from '../tools/headlines.mts'
@@ -42,15 +42,6 @@ const linksOf = (page) =>
 
 it.each(pages)('all links of %s lead to a file and a heading', (page) => {
   expect(linksOf(page).filter(isDead)).toEqual([])
-})
-
-it('every earlier address leads to a heading', () => {
-  const targets = [movedPages, ...Object.values(movedSections)]
-    .flatMap(Object.values)
-    .map((to) => to.split('#'))
-  expect(targets.filter(([page, anchor]) => isDead({ file: `docs/${page}.md`, anchor }))).toEqual(
-    [],
-  )
 })
 
 it('the index of the manual links to every page', () => {

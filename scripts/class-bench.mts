@@ -1,2 +1,0 @@
-// This file only forwards, so that a path of an earlier release keeps working.
-import './bench/class.mts'
