@@ -24,6 +24,8 @@ export const createShownTab = (
   table: null,
   asksSums: null,
   largePicturesSeconds: null,
+  backbone: 'missing',
+  model: null,
   headless: false,
   row: null,
   browser: 'this',

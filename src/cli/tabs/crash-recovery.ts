@@ -60,7 +60,7 @@ export class CrashRecovery {
     const [host] = await this.tabs.reopen(signal)
     this.follower.followContinuation(host)
     const continuation = await host.evaluate(
-      (runId) => (runId ? window.lab.checkpoints.continueRun?.(runId) : null),
+      (runId) => (runId ? window.lab.checkpoints.continueRun(runId) : null),
       this.follower.runId,
     )
     if (continuation) {

@@ -86,6 +86,7 @@ it(`survives ${MESSAGES} messages and frames from forgers`, {
           number: 9,
           host: host.id,
           formerHost: null,
+          givenUp: [],
           tabs,
           locked: false,
           dismissed: [],

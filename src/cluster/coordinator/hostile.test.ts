@@ -42,6 +42,7 @@ const attacks: Attack[] = [
         number: 1,
         host: self,
         formerHost: null,
+        givenUp: [],
         tabs: { [self]: { ...tab, away: false }, [host.id]: { ...tab, away: false } },
         locked: false,
         dismissed: [],

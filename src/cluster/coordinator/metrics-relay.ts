@@ -227,8 +227,8 @@ export function readEvents(
     events.some((event) => event.rank >= workers.length || readStep(event) > config.steps)
   )
     return null
-  // Entries for classes that the run does not have are cut off. They are no reason to refuse the
-  // event, because a host of an older version relays them unchecked.
+  // Entries for classes that the run does not have are cut off, so that no tab can make the
+  // others store and relay them.
   const classCount = resolveInputFormat(config).classNames.length
   return events.map((event) =>
     event.type === 'evaluation'

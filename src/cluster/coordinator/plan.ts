@@ -6,8 +6,8 @@
  * - Each tab sends a *report* on its worker to the host.
  * - *Messages* carry requests and metrics.
  *
- * Tabs may have different versions of the lab. So keys cannot be renamed, and unknown keys are
- * ignored. *Extras*, the optional features, add keys of their own (room-extras.ts).
+ * Unknown keys are ignored, because *extras*, the optional features, add keys of their own
+ * (room-extras.ts). Renaming a key or requiring a new one needs a new `ROOM_PROTOCOL`.
  */
 
 import { z } from 'zod'
@@ -180,10 +180,8 @@ const aboutSchema = z.object({
   onlyReads: z.boolean().optional(),
   /** The worker runs without a browser, so there is no page that anybody sees. */
   headless: z.boolean(),
-  /**
-   * An id that all tabs of a browser share. Null without a browser, and for tabs of older versions.
-   */
-  browser: z.string().max(80).nullable().default(null),
+  /** An id that all tabs of a browser share. Null without a browser. */
+  browser: z.string().max(80).nullable(),
   /**
    * The tab has opened the lab by a loopback address, as other browsers and headless workers of its
    * computer may have.
@@ -196,7 +194,7 @@ const aboutSchema = z.object({
    * is the only kind of user data, such as `pictures`, whose runs the tab still joins, or `itself`
    * if it joins none.
    */
-  keepsTo: z.string().max(20).nullable().default(null),
+  keepsTo: z.string().max(20).nullable(),
 })
 
 const reportSchema = z.object({

@@ -99,9 +99,9 @@ export interface LabAutomation {
     restore(config: RunConfig): void
     /**
      * On the host: continues an interrupted run from the checkpoint that its tabs have stored,
-     * under a new id. Null if this browser has none. Releases up to 0.3.0 lack this function.
+     * under a new id. Null if this browser has none.
      */
-    continueRun?(runId: string): Promise<{ runId: string; step: number } | null>
+    continueRun(runId: string): Promise<{ runId: string; step: number } | null>
     /** Whether this tab trains the worker with this number. */
     hasWorker(worker: number): boolean
     /** Returns one part of the worker's state, serialized. */

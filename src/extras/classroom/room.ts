@@ -3,17 +3,12 @@
 import { z } from 'zod'
 import { type RoomExtra, shownLessonSchema } from '../../cluster/index.ts'
 
-/**
- * What each tab announces: the index of the run that it simulates. Tabs of older releases omit it.
- */
-const aboutSchema = z.object({ row: z.int().min(0).nullable().default(null) })
+/** What each tab announces: the index of the run that it simulates. */
+const aboutSchema = z.object({ row: z.int().min(0).nullable() })
 
-/**
- * What the host announces: the assignment whose runs are shared, by its id or its encoded form.
- * Hosts of older releases omit it.
- */
+/** What the host announces: the assignment whose runs are shared, by its id or its encoded form. */
 const planSchema = z.object({
-  sharedRows: shownLessonSchema.pick({ id: true, code: true }).nullable().default(null),
+  sharedRows: shownLessonSchema.pick({ id: true, code: true }).nullable(),
 })
 
 declare module '../../cluster/coordinator/plan.ts' {

@@ -57,8 +57,8 @@ const decisionsSchema = z.object({
    * Empty until a new host has set its own.
    */
   claim: z.string().regex(/^([0-9a-f]{64})?$/),
-  /** The secrets of the last revoked claims. Hosts of older versions do not send this field. */
-  givenUp: z.array(z.string().length(32)).max(MAX_REVOKED_CLAIMS).optional(),
+  /** The secrets of the last revoked claims. */
+  givenUp: z.array(z.string().length(32)).max(MAX_REVOKED_CLAIMS),
   /** Application data that the host decides, such as the state of the training run. */
   plan: z.unknown(),
 })
@@ -108,6 +108,7 @@ export function createRoomDocument(id: PeerId, tab: RoomTab, plan: unknown): Roo
     locked: false,
     dismissed: [],
     claim: '',
+    givenUp: [],
     plan,
   }
   return withTab(document, id, tab)

@@ -28,7 +28,7 @@ export const WAIT_FOR_OWNER_S = MAX_OWNER_ABSENCE_S - 30
 export type InterimPlanFilter = (ownerPlan: unknown, interimPlan: unknown) => unknown
 
 /** Returns whether a document shows that this claim has been revoked by the tab that had it. */
-export const isClaimRevoked = (claim: string, { givenUp = [] }: RoomDocument): boolean =>
+export const isClaimRevoked = (claim: string, { givenUp }: RoomDocument): boolean =>
   givenUp.some((secret) => hashSecret(secret) === claim)
 
 /** Protects the owner's decisions in this tab's copy of the document from an interim host. */
@@ -53,9 +53,7 @@ export class LockGuard {
       isClaimRevoked(ownerDocument.claim, document) ||
       Date.now() - this.ownerSeenAtMs > WAIT_FOR_OWNER_S * 1_000
     ) {
-      // An older version's host does not count as an owner. It sends no `givenUp`, so it could
-      // never revoke its claim.
-      const hasOwner = document.locked && document.claim !== '' && document.givenUp !== undefined
+      const hasOwner = document.locked && document.claim !== ''
       this.ownerDocument = hasOwner ? document : null
       this.ownerSeenAtMs = Date.now()
       return document
@@ -111,7 +109,7 @@ export class HostClaim {
   }
 
   /** Returns the fields of the document that revoke all claims of this tab, and leave no claim. */
-  revoke({ givenUp = [] }: RoomDocument): Pick<RoomDocument, 'claim' | 'givenUp'> {
+  revoke({ givenUp }: RoomDocument): Pick<RoomDocument, 'claim' | 'givenUp'> {
     return {
       claim: '',
       givenUp: [

@@ -16,7 +16,7 @@ import {
 } from './document.ts'
 
 /** Must be increased whenever two versions would misunderstand each other. */
-export const ROOM_PROTOCOL = 30
+export const ROOM_PROTOCOL = 31
 /** Largest size of a message's JSON in bytes. Larger ones are neither sent nor read. */
 export const MAX_MESSAGE_TEXT_BYTES = 512 * 1024
 /** Largest size of a message from a peer that has not yet proved that it knows the secret. */
@@ -33,8 +33,7 @@ const reasonSchema = z.string().max(300)
 const roomMessageSchema = z.discriminatedUnion('type', [
   /**
    * Sent by both sides as soon as a channel opens. Nothing else is read before a valid proof. Every
-   * version must keep these four fields and add none: tabs with protocol 10 or earlier reject any
-   * other hello as nonsense, and could not say that it comes from another version.
+   * version must keep `type` and `protocol`, from which both sides learn who has to reload.
    */
   z.strictObject({
     type: z.literal('hello'),

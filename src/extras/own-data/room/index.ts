@@ -32,7 +32,7 @@ const aboutSchema = z.object({
    */
   passages: countSchema.nullable(),
   /** The outline of the tab's table, and whether its browser supports secure aggregation. */
-  table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable().default(null),
+  table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable(),
   /**
    * Set while the tab requests the column statistics of the room's tables (table-sums.ts). `about`
    * is a hash of the participants and their columns.
@@ -43,8 +43,7 @@ const aboutSchema = z.object({
       about: z.string().max(64),
       validation: z.object({ table: z.string().max(60_000), seed: z.int() }).optional(),
     })
-    .nullable()
-    .default(null),
+    .nullable(),
   /**
    * The estimated time for the tab to train on images of 64 x 64 pixels. Null until it has measured
    * that, which it does when the room begins to collect images.
@@ -52,17 +51,17 @@ const aboutSchema = z.object({
   largePicturesSeconds: z.number().min(0).nullable(),
   /**
    * Whether the tab has the pretrained backbone. `busy`: it is downloading it, or still embeds
-   * images. Undefined for tabs of older versions.
+   * images.
    */
-  photos: z.enum(['missing', 'busy', 'ready']).optional(),
-  /** Whether the tab has the model of this finished run. Undefined for tabs of older versions. */
-  model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
+  backbone: z.enum(['missing', 'busy', 'ready']),
+  /** Whether the tab has the model of this finished run. */
+  model: z.object({ run: z.string().max(64), has: z.boolean() }).nullable(),
 })
 
 const planSchema = z.object({
   classes: taughtClassesSchema,
   /** The target and the feature columns of the tabs' tables; null until somebody chooses. */
-  columns: columnChoiceSchema.nullable().default(null),
+  columns: columnChoiceSchema.nullable(),
 })
 
 declare module '../../../cluster/coordinator/plan.ts' {
@@ -92,7 +91,7 @@ export const ownDataInRoom: RoomExtra = {
       table: null,
       asksSums: null,
       largePicturesSeconds: null,
-      photos: 'missing',
+      backbone: 'missing',
       model: null,
     },
   },

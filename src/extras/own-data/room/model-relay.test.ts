@@ -129,18 +129,6 @@ it('sends no old model once the next run has begun, and sends the new one when i
   expect(watcher.heard).toEqual([taught(0.5), taught(2)])
 })
 
-it('gives the model to a page of an older version, which does not ask for it', async () => {
-  const [host, older] = await world.slowRoom(2, 1)
-  const files: ArrayBuffer[] = []
-  older.room.setReceiver('model', {
-    allowedBytes: () => Number.POSITIVE_INFINITY,
-    onArrival: (_, file) => files.push(file),
-  })
-  older.coordinator.updateAbout({ model: undefined })
-  await teach(host, [equip(host)])
-  expect(files).toEqual([writeSafetensors(taught(0.5)).buffer])
-})
-
 function equipForRecordings({ room }: Page) {
   const heard: number[][] = []
   const share = shareRecordings(room, async (file) => {

@@ -66,7 +66,7 @@ export class ModelRelay {
   }
 
   private getAnnouncement(id: PeerId): About['model'] {
-    return this.coordinator.getState().tabs.get(id)?.model
+    return this.coordinator.getState().tabs.get(id)?.model ?? null
   }
 
   /**
@@ -83,10 +83,7 @@ export class ModelRelay {
 
   private isExpectedSender(from: PeerId): boolean {
     const { runStatus: status, room } = this
-    if (!status || this.modelFile?.runId === status.run) return false
-    // A model is accepted only after the run has finished. The exception is a host of an older
-    // version, which makes no announcement and sends the model earlier.
-    if (status.phase !== 'finished' && this.getAnnouncement(from) !== undefined) return false
+    if (status?.phase !== 'finished' || this.modelFile?.runId === status.run) return false
     return room.isHost
       ? status.roster.members.includes(from) || from === this.findSender(status)
       : from === room.getState().hostId
@@ -122,10 +119,7 @@ export class ModelRelay {
     if (!file) return
     const lacksModel = (id: PeerId) => {
       const announcement = this.getAnnouncement(id)
-      // Tabs of older versions make no announcement, and expect the model unless they have trained.
-      return announcement === undefined
-        ? !status.roster.members.includes(id)
-        : announcement?.run === status.run && !announcement.has
+      return announcement?.run === status.run && !announcement.has
     }
     const canSendTo = (id: PeerId) =>
       room.isHost || (id === hostId && this.findSender(status) === selfId)

@@ -4,7 +4,7 @@ import { roomExtras } from '../../room.ts'
 
 const world = freshWorld(...roomExtras)
 
-it('a tab announces the fields that tabs of earlier releases expect', async () => {
+it('a tab announces the fields of the core and of all extras', async () => {
   const [a, b] = await world.join(2)
   expect(b.state.tabs.get(a.id)).toEqual({
     ...{
@@ -20,7 +20,7 @@ it('a tab announces the fields that tabs of earlier releases expect', async () =
       pictures: [],
       passages: null,
       largePicturesSeconds: null,
-      photos: 'missing',
+      backbone: 'missing',
       table: null,
       asksSums: null,
       model: null,

@@ -88,7 +88,7 @@ export const canUseBackbone = (room: LabState['room']): boolean =>
 /** Returns the status of the backbone that this tab announces to the room. */
 export function getBackboneStatus(
   { backboneState: { phase }, pendingCount } = useBackbone.getState(),
-): NonNullable<About['photos']> {
+): About['backbone'] {
   if (phase === 'missing' || (phase === 'unasked' && pendingCount === 0)) return 'missing'
   return phase === 'ready' && pendingCount === 0 ? 'ready' : 'busy'
 }

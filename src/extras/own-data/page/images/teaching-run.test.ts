@@ -30,17 +30,16 @@ it('uses large images on request, unless a tab that trains is too slow for them'
   })
 })
 
-it('requires the backbone in tabs that train, and counts tabs of older releases as lacking it', () => {
+it('requires the backbone in tabs that train', () => {
   const room = createShownRoom([
-    createShownTab('a', 0, { pictures, photos: 'ready', self: false }),
-    createShownTab('b', 1, { pictures, photos: 'busy' }),
-    createShownTab('c', 2, { pictures, photos: 'missing' }),
-    createShownTab('d', 3, { photos: 'missing' }),
-    createShownTab('e', 4, { pictures, photos: 'busy', sitsOut: true }),
-    createShownTab('f', 5, { photos: undefined }),
+    createShownTab('a', 0, { pictures, backbone: 'ready', self: false }),
+    createShownTab('b', 1, { pictures, backbone: 'busy' }),
+    createShownTab('c', 2, { pictures, backbone: 'missing' }),
+    createShownTab('d', 3, { backbone: 'missing' }),
+    createShownTab('e', 4, { pictures, backbone: 'busy', sitsOut: true }),
   ])
   expect(checkBackboneReadiness(room)).toEqual({
-    tabsWithoutBackbone: ['Tab c', 'Tab f'],
+    tabsWithoutBackbone: ['Tab c'],
     busyTabs: ['Tab b'],
   })
 })

@@ -1,9 +1,9 @@
 /*
  * Chooses the settings of a run on the screen "Teach it together", and checks whether the room has
- * enough images to start one. A participant is a tab, or a simulated worker ("friend"). In stored
- * settings and in what tabs announce, "photos" means the pretrained backbone.
+ * enough images to start one. A participant is a tab, or a simulated worker ("friend").
  */
 
+import type { ShownTab } from '../../../../app/api/base.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
 import {
   countEpochExamples,
@@ -117,17 +117,10 @@ export interface BackboneReadiness {
 }
 
 export function checkBackboneReadiness({ tabs }: LabState['room']): BackboneReadiness {
-  const otherTabs = tabs.filter(({ self: isOwnTab }) => !isOwnTab)
-  const listNames = (tabList: typeof tabs) => tabList.map(({ name }) => name)
-  return {
-    // Tabs of older releases announce no status, and could not even watch such a run.
-    tabsWithoutBackbone: listNames(
-      otherTabs.filter(
-        (tab) => tab.photos === undefined || (wouldTrain(tab) && tab.photos === 'missing'),
-      ),
-    ),
-    busyTabs: listNames(otherTabs.filter((tab) => wouldTrain(tab) && tab.photos === 'busy')),
-  }
+  const otherTrainingTabs = tabs.filter((tab) => !tab.self && wouldTrain(tab))
+  const listNames = (status: ShownTab['backbone']) =>
+    otherTrainingTabs.filter(({ backbone }) => backbone === status).map(({ name }) => name)
+  return { tabsWithoutBackbone: listNames('missing'), busyTabs: listNames('busy') }
 }
 
 export interface TeachingAdvice {

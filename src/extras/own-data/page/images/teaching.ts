@@ -3,7 +3,7 @@
  * classifier on their own images. It announces this tab's image counts to the room, collects the
  * trained models, trains a "solo" model on this tab's images alone for comparison, and stores
  * everything for a reload. An insight is what a worker reports beyond its metrics, such as its
- * models. `photos` is the status of the pretrained backbone.
+ * models.
  */
 
 import { isActive, type ShownRoom, type ShownRun, throttle } from '../../../../app/api/base.ts'
@@ -103,7 +103,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
         useOwnImages.getState().pictures,
         useLab.getState().room.classes,
       ),
-      photos: getBackboneStatus(),
+      backbone: getBackboneStatus(),
     })
   })
   const saveState = () => {
