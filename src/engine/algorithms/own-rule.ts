@@ -12,6 +12,7 @@ import {
   needsCommonModel,
   type SentCounts,
 } from './from-rule/algorithm.ts'
+import { findCompressible } from './from-rule/compression.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /** The rule that the editor starts with: momentum and gossip. */
@@ -90,6 +91,7 @@ export function defineOwnRule(text: string): OwnRule {
     ...ownRule,
     partners: exchangeKind === null ? 'nobody' : partnersByExchange[exchangeKind],
     compressorCount: compressedMessageCount > 0 ? 1 : 0,
+    ...findCompressible(compilation.rule.program),
     whatIsSent: describeWhatIsSent(
       exchangeKind,
       sentPerStep,

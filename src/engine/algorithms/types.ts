@@ -289,6 +289,11 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    */
   compressible?: readonly VectorKind[]
   /**
+   * why a typed rule is not `compressible`; continues a sentence that begins with the algorithm:
+   * 'calls compress() itself'
+   */
+  whyNoCompression?: string
+  /**
    * Whether it relies on a sum over the workers that gossip preserves, and that a message lost in
    * one direction would change permanently.
    */

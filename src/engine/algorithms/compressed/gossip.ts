@@ -90,7 +90,7 @@ export function withCompressedGossip(
             for (const [k, { applyRound, vector }] of round.entries())
               await applyRound(vector, sentMessages[k], mixed[k], context)
           }
-          await context.mixSideData?.()
+          if (vectors.model) await context.mixSideData?.()
         },
       }),
     async onRosterChange(context) {

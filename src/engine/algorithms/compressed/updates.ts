@@ -25,8 +25,7 @@ export const canCompressDownlink = ({
   compressible,
 }: AlgorithmDefinition): boolean =>
   partners === 'everybody' &&
-  id !== 'own-rule' &&
-  (compressorCount === 1 || compressible !== undefined)
+  (compressible !== undefined || (compressorCount === 1 && id !== 'own-rule'))
 
 /** Returns an algorithm with the compression that a run asks for. */
 export function withCompression(

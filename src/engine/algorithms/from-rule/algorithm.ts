@@ -5,7 +5,7 @@
  * step; the others are scratch.
  */
 
-import type { Message } from '../../base/message.ts'
+import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import { beginsAsModel, evaluateFactor, MODEL_SLOT, type StepScalars } from '../../rules/analyze.ts'
 import type { Operation, Program, Source } from '../../rules/schedule.ts'
@@ -22,6 +22,16 @@ import type {
  * order, whatever they hold.
  */
 const EXTRA_KINDS = ['momentum', 'tracker', 'gradient', 'residual'] as const
+
+type Exchange = Extract<Operation, { kind: 'exchange' }>
+
+/** Returns the index of each dense vector of an exchange, with the kind as which it is sent. */
+export function assignKinds({ vectors, model }: Exchange): { kind: VectorKind; index: number }[] {
+  const extras = vectors
+    .filter((index) => index !== model)
+    .map((index, i) => ({ kind: EXTRA_KINDS[i], index }))
+  return model === null ? extras : [...extras, { kind: 'model', index: model }]
+}
 
 /** Creates one worker's algorithm from a compiled rule. */
 export function createRuleAlgorithm(
@@ -86,12 +96,10 @@ export function createRuleAlgorithm(
         )
         return gradient
       case 'exchange': {
-        const { method, vectors: sentIndices, model: modelIndex, messages: transfers } = operation
-        const extraIndices = sentIndices.filter((index) => index !== modelIndex)
+        const { method, vectors: sentIndices, messages: transfers } = operation
         const exchanged: ExchangedVectors = Object.fromEntries(
-          extraIndices.map((index, i) => [EXTRA_KINDS[i], vectors[index]]),
+          assignKinds(operation).map(({ kind, index }) => [kind, vectors[index]]),
         )
-        if (modelIndex !== null) exchanged.model = vectors[modelIndex]
         if (sentIndices.length > 0)
           await (method === 'mix' ? context.mix(exchanged) : context.average(exchanged))
         if (method === 'mix' && transfers.length > 0) {
@@ -146,7 +154,7 @@ export function createRuleAlgorithm(
   }
 }
 
-const listExchanges = ({ step, round }: Program) =>
+export const listExchanges = ({ step, round }: Program): Exchange[] =>
   [...step, ...round].filter((operation) => operation.kind === 'exchange')
 
 /**

@@ -26,10 +26,15 @@ import {
   warnIf,
 } from './constraint.ts'
 
-const explainIncompressible = algorithmLacks(
-  ({ compressible }) => compressible,
-  `has no dense updates that can be compressed (these have: ${listAlgorithmsWith('compressible')})`,
-)
+function explainIncompressible(run: CheckedRun): string | false {
+  const { compressible, whyNoCompression } = run.algorithmDefinition
+  if (compressible) return false
+  const reason =
+    whyNoCompression ??
+    `has no dense updates that can be compressed (these have: ${listAlgorithmsWith('compressible')})`
+  return `${run.formatWithValue('algorithm.id')} ${reason}`
+}
+
 const explainNoGossip = algorithmLacks(
   ({ partners }) => partners === 'neighbors',
   'does not gossip',
@@ -112,7 +117,7 @@ export const communicationConstraints: Constraint[] = [
     'float16',
     (run) =>
       usesCompressor(run) &&
-      !('rule' in run.algorithm) &&
+      (run.compressUpdates || !('rule' in run.algorithm)) &&
       `it is for dense vectors, and compressed ones have ${run.formatName('valueBits')}`,
   ),
   noteNoEffectIf('links', (run) => run.isSimulated && 'simulated workers have no links'),

@@ -83,7 +83,16 @@ export function suggestRecipeTuning(input: StageInput): StageLayers {
 
   const compressorId = choices['compressor.id'] ?? recipe.compression?.compressor?.id
   const asksForDenseUpdates = choices.valueBits === 32 && compressorId === 'identity'
-  if (findAlgorithm(run.algorithm)?.compressible && !asksForDenseUpdates)
-    addLayer(recipe.compression, 'The recipe’s compression is left out')
+  if (!recipe.compression || asksForDenseUpdates) return layers
+  const { compressible, whyNoCompression } = findAlgorithm(run.algorithm) ?? {}
+  const omissionNote = 'The recipe’s compression is left out'
+  if (compressible) addLayer(recipe.compression, omissionNote)
+  else if (whyNoCompression && choices.compressUpdates !== false) {
+    const note = {
+      field: 'compressUpdates',
+      text: `${omissionNote} (the rule ${whyNoCompression}).`,
+    }
+    layers.push({ origin: 'recipe', values: {}, findWarnings: () => [note] })
+  }
   return layers
 }

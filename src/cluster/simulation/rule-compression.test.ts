@@ -1,0 +1,105 @@
+import { beforeAll, describe, expect, it } from 'vitest'
+import {
+  type Backend,
+  chooseBackend,
+  findAlgorithm,
+  openBackend,
+  type RunConfigInput,
+  resolveConfig,
+} from '../../engine/index.ts'
+import { batchNormSettings, createSmallRunConfig } from '../gpu/small-run.fixture.ts'
+import { simulate } from './simulation.ts'
+
+let backend: Backend
+beforeAll(async () => {
+  backend = await openBackend(await chooseBackend('simd'))
+})
+
+const typed = (rule: string) => ({ id: 'own-rule', rule }) as const
+const GOSSIP = 'x = mix(x - eta g)'
+const LOCAL_SGD = 'x = x - eta g\nevery 2 steps: x = average(x)'
+const fourBits = { compressUpdates: true, compressor: { id: 'identity' }, valueBits: 4 } as const
+const topK = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.1 } } as const
+const bothWays = { ...topK, aggregation: 'server', compressDownlink: true } as const
+
+async function train(input: RunConfigInput) {
+  let model: Float32Array = new Float32Array()
+  const { summary } = await simulate({
+    run: 'small',
+    config: createSmallRunConfig({
+      ...batchNormSettings,
+      workers: 4,
+      steps: 6,
+      learningRate: 0.02,
+      ...input,
+    }),
+    backend,
+    onInsight(insight) {
+      if (insight.type === 'models') model = insight.own
+    },
+  })
+  expect(summary.status).toBe('finished')
+  return { model, payloads: summary.workers.map(({ sentBytes }) => sentBytes.payload) }
+}
+
+describe('a compressed rule has the model and the bytes of the algorithm that it spells out', () => {
+  it.each<[string, RunConfigInput['algorithm'], RunConfigInput]>([
+    [GOSSIP, { id: 'd-psgd' }, fourBits],
+    [GOSSIP, { id: 'd-psgd' }, { ...topK, topology: 'base-2' }],
+    [LOCAL_SGD, { id: 'fedavg', localSteps: 2 }, fourBits],
+    [LOCAL_SGD, { id: 'fedavg', localSteps: 2 }, bothWays],
+    [
+      'u = 0.9 u + g\nx = x - eta u\nevery 2 steps: u = average(u), x = average(x)',
+      { id: 'pr-sgd-m', localSteps: 2, beta: 0.9 },
+      topK,
+    ],
+    ['m = 0.9 m + average(g)\nx = x - eta m', { id: 'dmsgd', beta: 0.9 }, topK],
+  ])('%j is %j with %j', async (rule, algorithm, compression) => {
+    const compressed = await train({ algorithm: typed(rule), ...compression })
+    expect(compressed).toEqual(await train({ algorithm, ...compression }))
+    const dense = await train({ algorithm: typed(rule), aggregation: compression.aggregation })
+    expect(compressed.payloads[1]).toBeLessThan(dense.payloads[1] / 2)
+  })
+})
+
+it.each([
+  'm = mix(0.9 m + g)\nx = mix(x - eta m)',
+  'a = mix(g), b = mix(0.5 b + g), c = mix(0.9 c + g)\nx = mix(x) - eta (a + b + c) / 3',
+  'x = x - eta g\nevery 2 steps: u = 0.5 u + x_start - average(x), x = x_start - u',
+])('a compressor that keeps everything does not change %j', async (rule) => {
+  const algorithm = typed(rule)
+  const dense = await train({ algorithm })
+  const { model } = await train({ algorithm, ...fourBits, valueBits: 32 })
+  const squaredDistance = model.reduce((sum, value, k) => sum + (value - dense.model[k]) ** 2, 0)
+  expect(Math.sqrt(squaredDistance)).toBeLessThan(1e-4)
+})
+
+describe('the compression of a recipe', () => {
+  const resolveRule = (rule: string) =>
+    resolveConfig({ recipe: 'cifar10-resnet20', algorithm: typed(rule) })
+
+  it.each([GOSSIP, LOCAL_SGD])('applies to %j', (rule) => {
+    const { config, notes } = resolveRule(rule)
+    expect(config).toMatchObject(fourBits)
+    expect(notes).toEqual([])
+  })
+
+  it.each([
+    ['x = x - eta average(compress(g))', 'calls compress() itself'],
+    ['x = mix(mix(x - eta g))', 'in more than one place'],
+    ['x = average(x) - eta g', 'different models'],
+    ['x = x - eta (g + average(g))\nevery 4 steps: x = average(x)', 'different models'],
+    ['x = average(x - eta g) - eta b\nb = a\na = g', 'different models'],
+    [
+      'x = mix(x) - eta (mix(g) + mix(2 g) + mix(3 g) + mix(4 g))',
+      'more than three vectors besides its model',
+    ],
+  ])('is left out of %j, with the reason', (rule, reason) => {
+    const { config, notes } = resolveRule(rule)
+    expect(findAlgorithm(config.algorithm)?.compressible).toBeUndefined()
+    expect(config).toMatchObject({ compressUpdates: false, valueBits: 32 })
+    expect(notes).toHaveLength(1)
+    expect(notes[0].text).toMatch(/^The recipe’s compression is left out/)
+    expect(notes[0].text).toContain(reason)
+  })
+})
