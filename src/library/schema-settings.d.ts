@@ -2,7 +2,7 @@
 
 export interface SchemaSettings {
   /** Settings that belong together; whatever you choose beside them wins. usual: only what data set, model and algorithm bring; demo: ResNet20 on built-in images, in about a minute and without a download; cifar10-resnet20: ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip; cifar10-vit: a ViT on the same shards; cifar10-lora: LoRA on a pretrained ViT, which is by far the most accurate; fast: most accuracy in about a minute, on images; slow-network: most accuracy for few bytes, by D-Muon with sparse 1-bit gradients; linear-probe: a linear head on a pretrained backbone, which starting from the backbone also chooses */
-  recipe?: 'usual' | 'demo' | 'cifar10-resnet20' | 'cifar10-vit' | 'cifar10-lora' | 'fast' | 'slow-network' | 'linear-probe' | 'photos'
+  recipe?: 'usual' | 'demo' | 'cifar10-resnet20' | 'cifar10-vit' | 'cifar10-lora' | 'fast' | 'slow-network' | 'linear-probe'
   /** What to learn from. shapes10 is built in; speeches is text, whose classes are the speakers; with own, own-texts and own-table, each worker brings its own images, texts or rows and keeps them to itself */
   dataset?: 'shapes10' | 'cifar10' | 'cifar100' | 'mnist' | 'fashion-mnist' | 'emnist-balanced' | 'emnist-letters' | 'emnist-digits' | 'emnist-mnist' | 'emnist-byclass' | 'emnist-bymerge' | 'speeches' | 'own' | 'own-texts' | 'own-table'
   /** Names of the classes in your own images: 2 to 256. With your own texts, names of their authors, if they are known */
@@ -11,13 +11,11 @@ export interface SchemaSettings {
   table?: string
   /** Width and height in pixels to which your own images are scaled. An imported model brings its own. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long; 4 to 224 */
   imageSize?: number
-  /** The older name of `imageSize` */
-  pictureSize?: number
   /** Mean and standard deviation with which your own images are normalized, as MEAN/STD; with one number each, the images are gray. New runs have auto, which measures them, unless they begin from a trained model or have differential privacy */
   imageStatistics?: string
-  /** Number of training examples, divided among the workers. Your own are repeated to reach this number; 10 to 697,932 */
+  /** Number of training examples, divided among the workers; all 50,000 of CIFAR unless given. Your own are repeated to reach this number; 10 to 697,932 */
   trainImages?: number
-  /** Number of test examples; 10 to 116,323 */
+  /** Number of test examples; all 10,000 of CIFAR unless given, or a sample if they would add more than a quarter to the run; 10 to 116,323 */
   testImages?: number
   /** Training examples set aside as a validation set, so that you can tune settings without looking at the test set; 0: evaluate on the test set; 0 to 25,000 */
   heldOutImages?: number
@@ -31,22 +29,16 @@ export interface SchemaSettings {
   classesPerWorker?: number
   /** Quantity skew, as the Dirichlet parameter of the number of examples: with 1, some workers have ten times as many as others; 0: all have the same number; 0 to 1,000,000 */
   sizeAlpha?: number
-  /** How shards and clients are drawn. 6: a Dirichlet partition is drawn in groups of about equal size; new runs take it where that makes a difference. 5: in groups of ten, as published, so that the last of 11 workers gets an IID shard. 4: also, shards of up to ten images are equally large, and clients with many images are asked for their loss no more often than others */
-  drawVersion?: 4 | 5 | 6
-  /** How your own data is read, scaled and split. 7: a test set that the files give is kept; new runs take it if there is one. 6: all examples are split anew. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
-  pipelineVersion?: 5 | 6 | 7
+  /** A Dirichlet partition is drawn in groups of at most ten workers. balanced: the groups are about equally large. tens: all but the last have ten, as published, so that the last of 11 workers gets an IID shard */
+  dirichletGroups?: 'balanced' | 'tens'
+  /** Which of your own examples are the test set. auto: those that the files give, or else a fifth, with duplicates on one side. pooled: a fifth of all, also if the files give a test set. ungrouped: the same, but duplicates may be on both sides, which makes results too good; it is for continuing stored runs */
+  testSplit?: 'auto' | 'pooled' | 'ungrouped'
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
   featureSkew?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
-  /** The older name of `featureSkew` */
-  shift?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
   /** A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting */
   canary?: string
-  /** The older name of `canary` */
-  secret?: string
   /** Share of the first worker’s passages that contain the canary, if there is one; above 0, at most 1 */
   canaryShare?: number
-  /** The older name of `canaryShare` */
-  secretShare?: number
   /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe. The path of an ONNX file trains your own PyTorch model */
   model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet20-evonorm' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'dinov2-small' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'fast-narrow-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
   /** The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add. For an ONNX file, the lab writes its graph here */
@@ -55,10 +47,8 @@ export interface SchemaSettings {
   whitening?: boolean
   /** Identity (Dirac) initialization: 3x3 convolutions begin by passing on their input, instead of mixing it at random */
   identityInit?: boolean
-  /** The older name of `identityInit` */
-  identityStart?: boolean
   /** Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained */
-  startFrom?: 'cifar10' | 'scratch' | 'backbone' | 'photos'
+  startFrom?: 'cifar10' | 'scratch' | 'backbone'
   /** Rank of the low-rank adapters (LoRA) beside the frozen pretrained weights; 0 trains only the head, a linear probe; 0 to 64 */
   loraRank?: number
   /** An adapter’s output is scaled by this over the rank; 0.01 to 1,024 */
@@ -221,8 +211,6 @@ export interface SchemaSettings {
   float16?: boolean
   /** Asynchronous gossip with bounded staleness: how many rounds old a vector from a neighbor may be before gossip waits for a new one; 0 always waits, and is exact; 0 to 16 */
   maxStaleness?: number
-  /** The older name of `maxStaleness` */
-  maxStaleRounds?: number
   /** How tabs exchange vectors: over WebRTC, or directly between tabs of the same browser, which is much faster */
   links?: 'webrtc' | 'direct'
   /** Chance that a gossip message is lost for good; the receiver then uses its own vector instead; 0 to 0.9 */
@@ -247,34 +235,24 @@ export interface SchemaSettings {
   localEpochs?: number
   /** Clipping norm of a client’s update in a round: larger updates are scaled down to it, and those that are not finite do not count; 0: no limit, and one such client ends the run; 0 to 1,000,000 */
   clientClipNorm?: number
-  /** The older name of `clientClipNorm` */
-  clipClients?: number
   /** Number of rounds with clients; replaces the number of steps unless 0; 0 to 1,000,000 */
   rounds?: number
   /** Byzantine attack: some workers send wrong vectors on purpose, or train on wrong labels */
-  attack?: 'none' | 'sign-flip' | 'times-1000' | 'nan' | 'zeros' | 'label-flip' | 'wrong-labels'
+  attack?: 'none' | 'sign-flip' | 'times-1000' | 'nan' | 'zeros' | 'label-flip'
   /** Number of Byzantine workers; they are the last ones. Robust aggregation expects as many, even if nobody attacks; 1 to 31 */
   attackers?: number
   /** Robust aggregation: how workers combine vectors, so that a few Byzantine ones cannot do much harm */
   robustAggregation?: 'none' | 'clipping' | 'trimmed-mean' | 'median' | 'krum' | 'multi-krum' | 'geometric-median'
-  /** The older name of `robustAggregation` */
-  defence?: 'none' | 'clipping' | 'trimmed-mean' | 'median' | 'krum' | 'multi-krum' | 'geometric-median'
-  /** How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked, as in runs of earlier versions */
+  /** How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked */
   byzantineBound?: 'attackers' | 'fixed-share'
-  /** The older name of `byzantineBound` */
-  defendAgainst?: 'attackers' | 'fixed-share'
   /** Keeps others from learning about your data. With secure aggregation, only the sum of what workers send can be seen; dp is differential privacy (DP-SGD), which hides each single example */
-  privacy?: 'none' | 'secure-aggregation' | 'masks' | 'dp' | 'noise' | 'secure-aggregation-and-dp' | 'masks-and-noise'
-    | { id: 'none' | 'secure-aggregation' | 'masks' }
-    | { id: 'dp' | 'noise' | 'secure-aggregation-and-dp' | 'masks-and-noise'; clip?: number; noise?: number }
+  privacy?: 'none' | 'secure-aggregation' | 'dp' | 'secure-aggregation-and-dp'
+    | { id: 'none' | 'secure-aggregation' }
+    | { id: 'dp' | 'secure-aggregation-and-dp'; dpClipNorm?: number; noiseMultiplier?: number }
   /** Clipping norm of DP-SGD: the gradient of each example is scaled down to it, so that none stands out. Smaller norms need a larger learning rate. With clients, it bounds the update of each in a round; above 0, at most 1,000,000 */
   dpClipNorm?: number
-  /** The older name of `dpClipNorm` */
-  privacyClip?: number
   /** Noise multiplier of DP-SGD: the standard deviation of the Gaussian noise, as a multiple of the clipping norm. More gives a smaller epsilon, and less accuracy; 0.1 to 1,000 */
   noiseMultiplier?: number
-  /** The older name of `noiseMultiplier` */
-  privacyNoise?: number
   /** A simulation on your own data derives the noise of differential privacy from the seed, as it does on public data sets. The run can then be repeated, but whoever knows the seed can take the noise out */
   repeatableNoise?: boolean
   /** The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file */
@@ -308,8 +286,6 @@ export interface SchemaSettings {
   optimizerMatrixBeta?: number
   /** Learning rate of matrices, as a multiple of that of the other weights; above 0, at most 100 */
   optimizerMatrixRate?: number
-  /** 6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently. 9: train as 8, with cheaper evaluations */
-  trainerVersion?: 6 | 7 | 8 | 9
   /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its learning rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'
   /** Epochs at the start over which the learning rate rises linearly; 0 to 1,000 */
@@ -334,28 +310,22 @@ export interface SchemaSettings {
   augment?: boolean
   /** By how many pixels images are shifted at most; 0 to 8 */
   cropPadding?: number
-  /** The older name of `cropPadding` */
-  cropBy?: number
   /** Padding of the random crop. With whitened images, black would look like the sharpest of all edges */
   paddingMode?: 'black' | 'reflection'
-  /** The older name of `paddingMode` */
-  cropFill?: 'black' | 'reflection'
   /** Horizontal flips. random: each image with probability 0.5. alternate: each in every second epoch, so that no two epochs in a row show it the same way. none: for classes that differ by left and right */
   horizontalFlip?: 'random' | 'alternate' | 'none'
-  /** The older name of `horizontalFlip` */
-  mirroring?: 'random' | 'alternate' | 'none'
   /** Steps between evaluations, or rounds with clients; 0: only at the end; 0 to 1,000,000 */
   evaluateEvery?: number
   /** Also evaluate at step 0 and densely at first. Every evaluation then tests the averaged model, and all but the last take only 200 to 2,000 examples */
   quickEvaluations?: boolean
+  /** On how many of the test examples the evaluations before the last one test; 0: on all; 0 to 1,000,000 */
+  interimTestImages?: number
   /** Each worker tests its local model on another part of the test examples, so that their mean and the averaged model are measured on the same examples. ownModelTests is then the smallest size of a part */
   splitLocalTests?: boolean
   /** On how many of the test examples each worker tests its local model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all; 0 to 1,000,000 */
   ownModelTests?: number
   /** Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test */
   testTimeAugmentation?: 1 | 2 | 6
-  /** The older name of `testTimeAugmentation` */
-  testViews?: 1 | 2 | 6
   /** Postpone evaluations to the end of a round, when workers have just exchanged. Evaluations more frequent than rounds also happen inside them */
   evaluateBetweenRounds?: boolean
   /** When to evaluate the averaged model, for which workers must send their models if they differ. sparing: at the end, and earlier as long as evaluations send at most a tenth of the training bytes */

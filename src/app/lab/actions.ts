@@ -38,7 +38,10 @@ export function createActions(
    */
   function launch(request: LaunchRequest): Promise<void> {
     useLab.setState({ isLaunching: true })
-    return requestRun(request).finally(() => useLab.setState({ isLaunching: false }))
+    // Only a run that continues can have begun with an earlier trainer.
+    const { earlierTrainer, ...settings } = request.config
+    const config = request.savedWorkers ? request.config : settings
+    return requestRun({ ...request, config }).finally(() => useLab.setState({ isLaunching: false }))
   }
 
   async function requestRun(request: LaunchRequest): Promise<void> {
