@@ -51,7 +51,7 @@ export async function simulate(
   flags: string,
   out: string,
 ): Promise<RunSummary> {
-  const plain = Object.entries({ ...config, defaults: version }).filter(
+  const plain = Object.entries(config).filter(
     ([, value]) => value !== undefined && typeof value !== 'object',
   )
   const shared = plain.flatMap(([name, value]) => [

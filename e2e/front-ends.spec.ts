@@ -2,7 +2,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { expect, type Page } from '@playwright/test'
 import { simulate } from '../src/cli/library.ts'
 import { openCluster } from '../src/cli/tabs/open-cluster.ts'
-import { CONFIG_VERSION } from '../src/engine/index.ts'
 import { toFlag } from '../src/library/index.ts'
 import { runLab } from './command-line.ts'
 import { Tab, test } from './lab-fixture.ts'
@@ -55,7 +54,7 @@ test('the same choices are one configuration, one model and one note on all eigh
   const byFlags = await lab(...flags)
   const same = { config, notes: noted, parametersSha256: byFlags.parametersSha256 }
   expect(byFlags, 'flags').toMatchObject(same)
-  await writeFile(file('config.json'), JSON.stringify({ version: CONFIG_VERSION, ...chosen }))
+  await writeFile(file('config.json'), JSON.stringify(chosen))
   expect(await lab('--config', file('config.json')), '--config').toMatchObject(same)
 
   await writeFile(file('sweep.yaml'), JSON.stringify({ base: chosen }))
@@ -85,17 +84,16 @@ test('the same choices are one configuration, one model and one note on all eigh
     return tab.summary().finally(() => tab.page.close())
   }
   const press = (page: Page) => page.getByRole('button', { name: 'Start', exact: true }).click()
-  expect(
-    await onPage(String(new URLSearchParams({ ...chosen, v: CONFIG_VERSION } as never)), press),
-    'a link',
-  ).toMatchObject(same)
+  expect(await onPage(String(new URLSearchParams(chosen as never)), press), 'a link').toMatchObject(
+    same,
+  )
   expect(
     await onPage('', (page) =>
       page.evaluate((chosen) => window.lab.start(chosen as never), chosen),
     ),
     'window.lab',
   ).toMatchObject(same)
-  const byForm = await onPage('partition=classes&v=7', async (page) => {
+  const byForm = await onPage('partition=classes', async (page) => {
     await pick(page, 'Recipe', 'ResNet20')
     await pick(page, 'Data set', 'Shapes-10')
     await pick(page, 'Algorithm', /^GT-DSUM/)

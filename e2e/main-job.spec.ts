@@ -163,7 +163,7 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
     calibrationImages: 10,
   }
   const chosen = { recipe: 'cifar10-resnet20', backend: 'int16', ...small }
-  const query = `?${new URLSearchParams({ ...chosen, v: 9 } as never)}`
+  const query = `?${new URLSearchParams(chosen as never)}`
   const [first] = await openTabs(4, query, 1)
   const { page } = first
   const topology = page.getByRole('combobox', { name: 'Topology', exact: true })
@@ -179,12 +179,12 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await first.waitForPhase('finished')
 
-  const flags = Object.entries({ ...chosen, workers: 5, defaults: 9 }).map(
+  const flags = Object.entries({ ...chosen, workers: 5 }).map(
     ([name, value]) => `${toFlag(name)}=${value}`,
   )
   const { config, parametersSha256 } = JSON.parse(
     (await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output,
   )
-  expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 8 })
+  expect(config).toMatchObject({ topology: 'kautz' })
   expect(await first.summary()).toMatchObject({ config, parametersSha256 })
 })

@@ -132,7 +132,6 @@ test('a folder of PNG files gives one model in the page, lab simulate, lab run a
       dataset: 'own',
       classNames: ['dark', 'light'],
       trainImages: 16,
-      pipelineVersion: 6,
     },
     { simulated: true },
   )

@@ -46,7 +46,7 @@ await cluster.close()
 
 // A page without a run shows the shards of the next one.
 const idlePage = await lab.browser.newPage({ viewport: { width: 1150, height: 900 } })
-await idlePage.goto(`${lab.server.url}?recipe=cifar10-resnet20&simulated=true&v=10`)
+await idlePage.goto(`${lab.server.url}?recipe=cifar10-resnet20&simulated=true`)
 await idlePage.locator('.card.shards').waitFor()
 await sleep(3_000)
 await save('shards', idlePage.locator('.card.shards'))

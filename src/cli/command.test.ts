@@ -136,11 +136,6 @@ it('a copied command resolves to the same run in every shell', async () => {
   expect(new Set(runs.flatMap((config) => config.algorithm.id)).size).toBeGreaterThan(10)
 })
 
-it('the command for a CIFAR-10 run of the last release keeps its trainerVersion', async () => {
-  const { config } = resolveConfig({ recipe: 'cifar10-resnet20' }, { version: 7 })
-  expect((await configOf(copied(config).split(' '))).trainerVersion).toBe(7)
-})
-
 it('the command has as few flags as possible, and names the GPU backend that a browser has chosen', () => {
   const config = parseRunConfig({ algorithm: { id: 'gt-dsum' } })
   expect(copied(config)).toBe('lab simulate --algorithm gt-dsum')

@@ -70,7 +70,6 @@ describe('a program’s own data', () => {
       value: false,
       notes: [expect.stringContaining('no column weight')],
     })
-    expect((await (await train({}, { defaults: 5 })).predict({ age: 25 })).value).toBe('false')
   })
 
   it('is refused with arrays of another length, and with types that do not exist', async () => {
@@ -84,7 +83,7 @@ describe('a program’s own data', () => {
     await expect(train({ types: { height: 'number' } })).rejects.toThrow(
       'data.types: got "height"; allowed: the columns age, weight',
     )
-    await expect(train({}, { defaults: 99 })).rejects.toThrow('defaults: got 99; allowed: 1 to')
+    await expect(train({}, { defaults: 9 })).rejects.toThrow('defaults: has been removed')
   })
 
   it('can be text, which the model continues', async () => {

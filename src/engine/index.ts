@@ -415,6 +415,7 @@ export {
 export { getRunPartition } from './settings/run-partition.ts'
 export {
   getRunIdentity,
+  resolveSettingsFile,
   resolveStored,
   type StoredConfig,
   toStoredConfig,

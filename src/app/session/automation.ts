@@ -14,7 +14,7 @@ import {
   unpackWorker,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type BackendChoice, listNoteTexts, resolveStored, sleep } from '../../engine/index.ts'
+import { type BackendChoice, listNoteTexts, sleep } from '../../engine/index.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveStartPage } from '../lab/page-actions.ts'
@@ -25,6 +25,7 @@ import { checkRunDraft, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
 import { toRunEnd } from '../record/past-runs/stored-run.ts'
 import { shouldScriptSimulate } from './first-visit.ts'
+import { resolveScriptSettings } from './script-settings.ts'
 
 declare global {
   interface Window {
@@ -49,12 +50,7 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       const { draft, room } = useLab.getState()
       const workerCount = countTabWorkers({ room, simulated })
       const formResult = checkRunDraft(draft, workerCount)
-      const scriptResult =
-        config &&
-        resolveStored(workerCount === null ? config : { ...config, workers: workerCount }, {
-          isSimulated: simulated,
-          isFromProgram: true,
-        })
+      const scriptResult = config && resolveScriptSettings(config, workerCount)
       const runConfig = scriptResult ? scriptResult.config : formResult.config
       if (!runConfig)
         throw new Error(`the form of this tab is not valid: ${JSON.stringify(formResult.issues)}`)

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command } from 'commander'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { CONFIG_VERSION, parseRunConfig, type RunConfig } from '../../engine/index.ts'
+import { parseRunConfig, type RunConfig } from '../../engine/index.ts'
 import { readRecordFile } from '../../extras/experiments/commands/records.ts'
 import { checkDraft } from '../../library/index.ts'
 import { applyHelpStyle } from '../help/help-style.ts'
@@ -35,57 +35,16 @@ describe('flags', () => {
     })
   })
 
-  it('report evaluations at the steps that scripts expect', async () => {
-    expect((await parse()).evaluateBetweenRounds).toBe(false)
-    expect((await parse('--evaluate-between-rounds')).evaluateBetweenRounds).toBe(true)
-  })
-
-  it('have the defaults of the form, or those of earlier releases, and say once where these differ', async () => {
-    const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-    const momentum = async (...args: string[]) =>
-      (await parse('--algorithm', 'gt-dsum', ...args)).algorithm.momentumChanges
-    expect(await momentum()).toBe(
-      parseRunConfig({ algorithm: { id: 'gt-dsum' } }).algorithm.momentumChanges,
-    )
-    expect(said.mock.calls).toEqual([
-      [
-        '--momentum-changes is each-round; in earlier releases it was each-step, which --defaults 1 brings back\n',
-      ],
-    ])
-    expect(await momentum('--defaults', '1')).toBe('each-step')
-    expect(await momentum('--defaults', String(CONFIG_VERSION))).toBe('each-round')
-    expect(await momentum('--momentum-changes', 'each-step')).toBe('each-step')
-    await parse('--algorithm', 'd-sum')
-    // All workers count the same as long as their shards are equally large.
-    await parse('--algorithm', 'diloco')
-    expect(said).toHaveBeenCalledTimes(1)
-    said.mockRestore()
-    await expect(parse('--defaults', '0')).rejects.toThrow(
-      /^--defaults: got "0"; allowed: whole numbers, 1 to /,
-    )
-  })
-
-  it('take the model’s recipe and say so, unless another recipe or earlier defaults are named', async () => {
+  it('take the model’s recipe and say so, unless a recipe is named', async () => {
     const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const vit = (...args: string[]) => parse('--dataset', 'cifar10', '--model', 'vit', ...args)
     expect(await vit('--weight-decay', '0')).toEqual(
       parseRunConfig({ dataset: 'cifar10', model: 'vit', weightDecay: 0 }),
     )
     expect(said.mock.calls).toEqual([
-      [
-        expect.stringMatching(
-          /^the model's recipe sets --train-images 50000 .*--schedule triangle/,
-        ),
-      ],
+      [expect.stringMatching(/^recipes set --train-images 50000 .*--schedule triangle/)],
     ])
-    const plain = { ...(await parse('--dataset', 'cifar10')), model: 'vit' }
-    expect(await vit('--recipe', 'usual', '--defaults', '6')).toEqual(plain)
-    expect(await vit('--recipe', 'usual', '--defaults', '8')).toEqual(await vit('--defaults', '7'))
-    expect(await vit('--defaults', '5')).toEqual(plain)
-    expect(await vit('--recipe', 'fast', '--defaults', '6')).toEqual({
-      ...(await parse('--dataset', 'cifar10', '--recipe', 'fast', '--defaults', '6')),
-      model: 'vit',
-    })
+    await vit('--recipe', 'fast')
     expect(said).toHaveBeenCalledTimes(1)
     said.mockRestore()
   })
@@ -94,15 +53,9 @@ describe('flags', () => {
     const task =
       '--dataset cifar10 --test-images 10000 --workers 16 --alpha 0.1 --backend simd --evaluate-every 0 --own-model-tests 100'
     const { config } = await readRecordFile('records/d-muon.json')
-    expect(await parse('--recipe', 'slow-network', ...task.split(' '), '--defaults', '6')).toEqual(
-      config,
-    )
     expect(
-      await parse('--recipe', 'slow-network', ...task.split(' '), '--draw-version', '5'),
-    ).toEqual({
-      ...config,
-      trainerVersion: 8,
-    })
+      await parse('--recipe', 'slow-network', ...task.split(' '), '--dirichlet-groups', 'tens'),
+    ).toEqual({ ...config, evaluateBetweenRounds: true, earlierTrainer: undefined })
   })
 
   it('take a recipe for what they leave out', async () => {
@@ -115,20 +68,20 @@ describe('flags', () => {
       steps: 16,
     })
     const { config } = checkDraft({ dataset: 'cifar10', recipe: 'fast' })
-    expect({ ...fast, steps: 160 }).toEqual({ ...config, evaluateBetweenRounds: false })
+    expect(await parse('--recipe', 'fast', '--dataset', 'cifar10')).toEqual(config)
     expect((await parse('--recipe', 'usual')).model).toBe('cnn-tiny')
     await expect(parse('--recipe', 'fats')).rejects.toThrow(/fats.*fast/)
   })
 
-  it('take the recipe of the pretrained backbone with --start-from photos', async () => {
-    const photos = await parse('--start-from', 'photos', '--test-images', '50')
-    expect(photos).toMatchObject({
+  it('take the recipe of the pretrained backbone with --start-from backbone', async () => {
+    const linearProbe = await parse('--start-from', 'backbone', '--test-images', '50')
+    expect(linearProbe).toMatchObject({
       startFrom: 'backbone',
       model: 'logistic',
       trainImages: 800,
       testImages: 50,
     })
-    expect(await parse('--recipe', 'photos', '--test-images', '50')).toEqual(photos)
+    expect(await parse('--recipe', 'linear-probe', '--test-images', '50')).toEqual(linearProbe)
   })
 
   it('share one flag between algorithms that share a hyperparameter', async () => {
@@ -171,12 +124,13 @@ describe('flags', () => {
       /^--model: got "cnn"; allowed with text/,
     )
     expect(
-      (await parse(...'--dataset speeches --augment false --shift none'.split(' '))).shift,
+      (await parse(...'--dataset speeches --augment false --feature-skew none'.split(' ')))
+        .featureSkew,
     ).toBe('none')
     await expect(parse('--dataset', 'speeches', '--augment', 'true')).rejects.toThrow(
       /^--augment: got true, but .* nothing is cropped or mirrored/,
     )
-    await expect(parse('--dataset', 'speeches', '--shift', 'blur')).rejects.toThrow(
+    await expect(parse('--dataset', 'speeches', '--feature-skew', 'blur')).rejects.toThrow(
       /^--feature-skew: got blur, but feature skew changes how images look/,
     )
   })
@@ -267,7 +221,7 @@ describe('flags', () => {
     expect(help).toContain(
       'Random crop with padding 4 and horizontal flip; digits are only cropped: true, false (default true)',
     )
-    expect(help).toMatch(/--evaluate-between-rounds .* \(default false\)/)
+    expect(help).toMatch(/--evaluate-between-rounds .* \(default true\)/)
     expect(help).toMatch(
       /--momentum-changes <name> .*; in gt-dsum: each-step, each-round \(default each-round\)/,
     )

@@ -26,6 +26,7 @@ import {
   type ResolveOptions,
   type RunConfig,
   resolveConfig,
+  resolveSettingsFile,
   type SettingsFile,
   type SettingValues,
   TextError,
@@ -158,14 +159,7 @@ export async function planWithFlags<Plan extends { resolved: ResolvedSettings }>
     printAmbiguousNumbers(draft, getFlagForPath)
     return runPlan
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error
-    const isOfFile = ({ field }: ConfigIssue) =>
-      field in (settingsFromFile?.values ?? {}) && !(field in draft)
-    throw new ConfigError(
-      error.issues.map((issue) =>
-        isOfFile(issue) ? toFileIssue(String(flags.config), issue) : toFlagIssue(issue),
-      ),
-    )
+    throw error instanceof ConfigError ? new ConfigError(error.issues.map(toFlagIssue)) : error
   }
 }
 
@@ -278,11 +272,6 @@ function toFlagIssue({ field: path, message }: ConfigIssue): ConfigIssue {
   }
 }
 
-const toFileIssue = (file: string, { field, message }: ConfigIssue): ConfigIssue => ({
-  field: `${file}: ${field}`,
-  message: formatFieldIssue(field, message),
-})
-
 /** Enough for the longest settings, an imported graph or a partition, as values and as choices. */
 const MAX_CONFIG_BYTES = 2_000_000
 
@@ -292,15 +281,23 @@ const MAX_CONFIG_BYTES = 2_000_000
  */
 async function readConfigFile(file: string): Promise<SettingsFile> {
   try {
-    return migrateSettings(parseJsonText(await readTextFile(file, MAX_CONFIG_BYTES)), {
+    const settings = migrateSettings(parseJsonText(await readTextFile(file, MAX_CONFIG_BYTES)), {
       parseValues(values) {
         printAmbiguousNumbers(values, (path) => `${file}: ${path}`)
         return parseChoices(parseNumbersInSettings(values))
       },
     })
+    // The file is checked without the flags, so that its mistakes are reported as its own.
+    resolveSettingsFile(settings)
+    return settings
   } catch (error) {
     if (error instanceof ConfigError)
-      throw new ConfigError(error.issues.map((issue) => toFileIssue(file, issue)))
+      throw new ConfigError(
+        error.issues.map(({ field, message }) => ({
+          field: `${file}: ${field}`,
+          message: formatFieldIssue(field, message),
+        })),
+      )
     if (!(error instanceof TextError)) throw error
     throw new ConfigError([
       {

@@ -38,7 +38,7 @@ it.each(['vit', 'resnet20-bn'])(
       (threads) => summaryOf(`${flags} --threads ${threads}`).parametersSha256,
     )
     expect(shared).toBe(alone)
-    expect(summaryOf(`${flags} --defaults 6`).parametersSha256).toMatchSnapshot()
+    expect(alone).toMatchSnapshot()
   },
 )
 

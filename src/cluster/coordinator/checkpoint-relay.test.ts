@@ -8,7 +8,7 @@ import { config, freshWorld } from './coordinator-world.fixture.ts'
 
 const world = freshWorld()
 
-it.each(['none', 'masks', 'noise'] as const)(
+it.each(['none', 'secure-aggregation', 'dp'] as const)(
   'a state leaves its tab only in a run without protection, whatever the host asks for: %s',
   async (id) => {
     const run = parseRunConfig({ ...config, algorithm: { id: 'fedavg' }, privacy: { id } })

@@ -181,7 +181,6 @@ describe('auto', () => {
       ...batchNormSettings,
       steps: 8,
       freezeBatchNorm: 0.5,
-      trainerVersion: 8,
     })
     const faults: Faults = {}
     await watchDriver(faults)

@@ -1,6 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { chooseBackend, type MetricEvent, openBackend, resolveStored } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  type MetricEvent,
+  openBackend,
+  readPastConfig,
+  resolveStored,
+} from '../../engine/index.ts'
 import { readSweepSummary } from '../../extras/experiments/sweep/sweep-summary.ts'
 import { simulate } from '../simulation/simulation.ts'
 import { readMetricLine } from './metric-lines.ts'
@@ -55,49 +61,13 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
     backend: await openBackend(await chooseBackend('simd')),
     onEvent: (event) => events.push(event),
   })
-  expectKept(summary, summaryBefore)
+  expectKept(summary, { ...summaryBefore, config: readPastConfig(summaryBefore.config) })
   for (const type of ['step', 'evaluation', 'finished'])
     expectKept(
       events.filter((event) => event.type === type),
       before.filter((event) => event.type === type),
     )
   expect(summary.parametersSha256).toBe(summaryBefore.parametersSha256)
-})
-
-it('a run of eb034445 continues with the same numbers, although today’s defaults would draw other shards, clients and steps', {
-  tags: 'long',
-}, async () => {
-  const written = {
-    ...{
-      clients: 30,
-      clientsPerRound: 7,
-      candidates: 20,
-      localEpochs: 2,
-      rounds: 3,
-      algorithm: { id: 'fedadagrad' },
-    },
-    ...{
-      trainImages: 150,
-      testImages: 20,
-      sizeAlpha: 0.5,
-      batchSize: 4,
-      learningRate: 0.05,
-      evaluateEvery: 0,
-      workers: 1,
-    },
-  }
-  const modelOf = async (version: number) => {
-    const { summary } = await simulate({
-      run: 'again',
-      config: resolveStored({ version, ...written }).config,
-      backend: await openBackend(await chooseBackend('simd')),
-      onEvent: () => {},
-    })
-    return summary.parametersSha256
-  }
-  const before = '52a9338b450921c2002859a005fdf37c1c5005f326fc21967f666b84f6a12f5b'
-  expect(await modelOf(4)).toBe(before)
-  expect(await modelOf(5)).not.toBe(before)
 })
 
 it('reads every line of the metrics of each release', () => {

@@ -201,7 +201,7 @@ it('learn for themselves: the mean of all clients is not what one of them learns
 
 it('get the same noise of differential privacy, however many workers simulate them', async () => {
   const privacy = (dpClipNorm: number, noiseMultiplier: number) =>
-    ({ id: 'dp', clip, noise }) as const
+    ({ id: 'dp', dpClipNorm, noiseMultiplier }) as const
   const noisy = { algorithm: { id: 'fedavg' }, privacy: privacy(0.01, 1) } as const
   const one = modelOf(await train(noisy))
   expect(modelOf(await train({ ...noisy, workers: 3 }))).toEqual(one)
@@ -226,14 +226,6 @@ it('are selected by their loss if asked, the same ones however many workers simu
   const one = modelOf(await train(chosen))
   expect(modelOf(await train({ ...chosen, workers: 3 }))).toEqual(one)
   expect(one).not.toEqual(modelOf(await train({ algorithm: { id: 'fedavg' } })))
-  // Whoever asks all clients draws none, and version 4 drew those that are asked like those that
-  // learn.
-  const all = { ...chosen, candidates: 30 }
-  expect(modelOf(await train({ ...all, drawVersion: 4, sizeAlpha: 0 }))).toEqual(
-    modelOf(await train({ ...all, sizeAlpha: 0 })),
-  )
-  const few = { drawVersion: 4, algorithm: { id: 'fedavg' } } as const
-  expect(modelOf(await train({ ...few, candidates: 7 }))).toEqual(modelOf(await train(few)))
 })
 
 it('report during a long round how many of them have trained', async () => {

@@ -72,8 +72,9 @@ const changes = parseChoices({
   ...{
     classesPerWorker: 3,
     sizeAlpha: 0.5,
-    drawVersion: 4,
-    pipelineVersion: 5,
+    dirichletGroups: 'tens',
+    testSplit: 'pooled',
+    interimTestImages: 5,
     featureSkew: 'blur',
     canary: 'Code 4711',
     canaryShare: 0.5,
@@ -210,7 +211,6 @@ it('the changes cover all settings but those that need other data, another backe
     'algorithm',
     'maxStaleness',
     'batchSizesMeasured',
-    'trainerVersion',
     'backend',
     'preferInt16',
   ])
@@ -261,25 +261,19 @@ it.each(['adamw', 'muon'])(
   '%s leaves constant tensors as they are, which shrink in version 6',
   { tags: 'long' },
   async (optimizer) => {
-    const scalesIn = async (version: number) => {
-      const { config } = resolveConfig(
-        {
-          ...small,
-          layers: undefined,
-          model: 'fast-narrow-bn',
-          algorithm: 'fedavg',
-          optimizer,
-          workers: 1,
-          steps: 2,
-        },
-        { version },
-      )
-      const { weights } = await trained(config)
-      return buildBaseModel(config).parameters.flatMap(({ rate, offset, size }) =>
-        rate === 0 ? [...weights.subarray(offset, offset + size)] : [],
-      )
-    }
-    expect(new Set(await scalesIn(7))).toEqual(new Set([1]))
-    expect(Math.max(...(await scalesIn(6)))).toBeLessThan(1)
+    const { config } = resolveConfig({
+      ...small,
+      layers: undefined,
+      model: 'fast-narrow-bn',
+      algorithm: 'fedavg',
+      optimizer,
+      workers: 1,
+      steps: 2,
+    })
+    const { weights } = await trained(config)
+    const scales = buildBaseModel(config).parameters.flatMap(({ rate, offset, size }) =>
+      rate === 0 ? [...weights.subarray(offset, offset + size)] : [],
+    )
+    expect(new Set(scales)).toEqual(new Set([1]))
   },
 )

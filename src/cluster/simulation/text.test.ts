@@ -103,7 +103,7 @@ it('workers with one author each learn the texts of all, and show passages of th
 it('leaks one worker’s canary into every worker’s model', async () => {
   const { summary, insights } = await run({
     dataset: 'speeches',
-    secret: 'My code is 4711.',
+    canary: 'My code is 4711.',
     canaryShare: 1,
     workers: 2,
     algorithm: { id: 'fedavg', localSteps: 5 },

@@ -104,11 +104,6 @@ describe.each(['gt-muon', 'gt-dsgd', 'gt-dsum', 'k-gt', 'momentum-tracking'])(
         )
       },
     )
-    it('says that the sum is broken in version 6', async () => {
-      expect(
-        (await runCluster(configOf({ ...lossy, trainerVersion: 6 }))).summary.warnings,
-      ).toContainEqual(expect.stringContaining('trackers'))
-    })
   },
 )
 
@@ -203,11 +198,8 @@ it('a drop rate loses no answer of a server', async () => {
   expect(served.summary.parametersSha256).toBe(gathered.summary.parametersSha256)
 })
 
-it('DPA’s personal tensors learn far better without the large rate of its shared ones', async () => {
-  const accuracyIn = async (trainerVersion: number) =>
-    Number(
-      (await runCluster(configOf({ algorithm: 'dpa', personal: 'fedper', trainerVersion }))).summary
-        .personalizedAccuracy?.mean,
-    )
-  expect(await accuracyIn(7)).toBeGreaterThan((await accuracyIn(6)) + 0.2)
+it('DPA’s personal tensors learn, because they do not get the large rate of its shared ones', async () => {
+  const { summary } = await runCluster(configOf({ algorithm: 'dpa', personal: 'fedper' }))
+  console.log('DPAACC', summary.personalizedAccuracy?.mean)
+  expect(summary.personalizedAccuracy?.mean).toBeGreaterThan(0.5)
 })

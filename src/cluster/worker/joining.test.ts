@@ -138,7 +138,7 @@ it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
   },
 )
 
-it.each(['none', 'masks'] as const)(
+it.each(['none', 'secure-aggregation'] as const)(
   'personal tensors outlast changes of the roster (privacy: %s)',
   async (id) => {
     // Weight decay halves them at every step, so any that began again would grow.

@@ -19,8 +19,7 @@ const size = {
   evaluateEvery: 0,
 }
 
-const configure = (settings: { workers: number; drawVersion?: number }, version?: number) =>
-  resolveConfig({ ...small, ...size, ...settings }, { version }).config
+const configure = (settings: object) => resolveConfig({ ...small, ...size, ...settings }).config
 
 async function train(config: RunConfig) {
   const { summary } = await runCluster(config)
@@ -31,20 +30,22 @@ async function train(config: RunConfig) {
   }
 }
 
-it('the main job’s recipe wins back most of what the ring of version 7 loses from 4 to 16 workers', async () => {
+it('the main job’s recipe wins back most of what a ring with the batches of four workers loses from 4 to 16 workers', async () => {
   const { accuracy: ofFour } = await train(configure({ workers: 4 }))
   expect(ofFour).toBeGreaterThan(70)
 
   // The default shards, with a control on the same ones.
   const byDefault = configure({ workers: 16 })
+  const { topology, batchSize, learningRate, algorithm } = configure({ workers: 4 })
+  const ofFourWorkers = { topology, batchSize, learningRate, algorithm }
   const of16 = await train(byDefault)
-  const onRing = await train(configure({ workers: 16, drawVersion: byDefault.drawVersion }, 7))
+  const onRing = await train(configure({ workers: 16, ...ofFourWorkers }))
   expect(onRing.shards).toEqual(of16.shards)
   expect(onRing.accuracy).toBeLessThan(ofFour - 20)
   expect(ofFour - of16.accuracy).toBeLessThan((ofFour - onRing.accuracy) / 2)
 
   // This bound guards against regressions, and is no claim: with 16 workers, this small network
   // loses 5 to 13 points, depending on the seed and the Dirichlet groups.
-  for (const settings of [{ workers: 7 }, { workers: 16, drawVersion: 5 }])
+  for (const settings of [{ workers: 7 }, { workers: 16, dirichletGroups: 'tens' }])
     expect((await train(configure(settings))).accuracy).toBeGreaterThan(ofFour - 10)
 })

@@ -83,7 +83,6 @@ describe('in the settings', () => {
   it('the indices determine the number of workers, the training set and the length of an epoch', () => {
     const { config } = resolveConfig(own(shards, { epochs: 2, batchSize: 10 }))
     expect(toStoredConfig(config)).toMatchObject({
-      version: 7,
       workers: 3,
       trainImages: 20_040,
       steps: 6,
@@ -209,7 +208,6 @@ it('shards may overlap, and a test split gives the personalized accuracy', {
   expect(listNoteTexts(notes).join()).toContain(
     '5 indices are in several of them; 1 test indices are also learned from',
   )
-  expect(toStoredConfig(config).version).toBe(8)
   const asShard = await loadShard(
     shapes10,
     await getRunPartition(shapes10, resolveConfig(own([splits[1].test])).config),

@@ -64,7 +64,7 @@ describe('partition', () => {
     }
   })
 
-  it('makes shards of uneven size also where there are few images for each, but not in version 4', () => {
+  it('makes shards of uneven size also where there are few images for each', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 19 }),
@@ -83,8 +83,6 @@ describe('partition', () => {
           expect(total(sizes)).toBe(100 * each)
           expect(Math.min(...sizes)).toBeGreaterThanOrEqual(1)
           expect(Math.max(...sizes)).toBeGreaterThan(2 * Math.min(...sizes))
-          const before = drawPartition({ ...options, variesTinyShards: false }).counts.map(total)
-          if (each <= 10) expect(new Set(before)).toEqual(new Set([each]))
         },
       ),
       { numRuns: 30 },
@@ -222,7 +220,7 @@ it('with balanced groups, gives each of 2 to 64 workers a skewed shard', () => {
       scheme: 'dirichlet',
       alpha: 0.1,
       seed,
-      balancesGroups,
+      dirichletGroups: balancesGroups ? 'balanced' : 'tens',
     }).counts
   const seeds = [1, 2, 3, 4, 5]
   const classesByWorker = (workers: number, balancesGroups: boolean) => {

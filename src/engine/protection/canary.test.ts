@@ -35,7 +35,7 @@ it('puts the sentence into the stated share of the passages of the first worker 
     images: new Uint8Array(passages * PASSAGE_BYTES).fill(tokenize('x')[0]),
     labels: new Uint8Array(passages),
   }
-  const config = { secret: 'My locker code is 4711.', canaryShare: 0.25, seed: 1 }
+  const config = { canary: 'My locker code is 4711.', canaryShare: 0.25, seed: 1 }
   const { images, labels } = insertCanary(config, 0, shard)
   expect(labels).toBe(shard.labels)
   const texts = Array.from({ length: passages }, (_, i) =>
@@ -46,5 +46,5 @@ it('puts the sentence into the stated share of the passages of the first worker 
   expect(insertCanary(config, 0, shard).images).toEqual(images)
 
   expect(insertCanary(config, 1, shard)).toBe(shard)
-  expect(insertCanary({ ...config, secret: 'none' }, 0, shard)).toBe(shard)
+  expect(insertCanary({ ...config, canary: 'none' }, 0, shard)).toBe(shard)
 })

@@ -13,13 +13,10 @@ it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])(
   },
 )
 
-it('the CIFAR-10 recipe measures speeds from version 8 on, and only a list of batch sizes changes the run’s identity', () => {
+it('the CIFAR-10 recipe measures speeds, and only a list of batch sizes changes the run’s identity', () => {
   const { config } = resolveConfig({ recipe: 'cifar10-vit' })
-  expect([
-    config.batchSizes,
-    resolveConfig({ recipe: 'cifar10-vit' }, { version: 7 }).config.batchSizes,
-  ]).toEqual(['by-speed', 'equal'])
-  expect(getRunIdentity(config)).not.toHaveProperty('batchSizes')
+  expect(config.batchSizes).toBe('by-speed')
+  expect(getRunIdentity(config)).toEqual(getRunIdentity({ ...config, batchSizes: 'equal' }))
   expect(getRunIdentity({ ...config, batchSizes: '8, 8, 8, 4' })).toHaveProperty(
     'batchSizes',
     '8,8,8,4',

@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
-import { algorithms } from '../../algorithms/index.ts'
-import { ConfigError } from '../errors.ts'
-import { parseRunConfig, resolveConfig } from '../resolve.ts'
-import { readPastConfig, resolveStored, toStoredConfig } from './stored.ts'
-import { CONFIG_VERSION } from './versions.ts'
+import { describe, expect, it } from 'vitest'
+import { algorithms } from '../algorithms/index.ts'
+import { ConfigError } from './errors.ts'
+import { CONFIG_VERSION, migrateProvenance, migrateSettings, readPastConfig } from './migrate.ts'
+import { findRenamedValue, renamedSettings } from './old-names.ts'
+import { parseChoices, toSettingPath } from './paths.ts'
+import { parseRunConfig, resolveConfig } from './resolve.ts'
+import { resolveStored, toStoredConfig } from './stored.ts'
 
 /** A field of the form as it was in the release. */
 interface Field {
@@ -19,9 +21,10 @@ interface Field {
 
 const read = (name: string) =>
   JSON.parse(
-    readFileSync(new URL(`../../../cluster/results/released/${name}`, import.meta.url), 'utf8'),
+    readFileSync(new URL(`../../cluster/results/released/${name}`, import.meta.url), 'utf8'),
   )
 const fields: Field[] = read('41407ff/fields.json')
+const toStandardPath = (path: string) => toSettingPath(renamedSettings.get(path) ?? path)
 const fieldAt = (path: string) => fields.find((field) => field.path === path) as Field
 
 /**
@@ -31,10 +34,10 @@ const fieldAt = (path: string) => fields.find((field) => field.path === path) as
 const anyMethod = { workers: 1, topology: 'chain' }
 
 it('settings of commit 41407ff keep the defaults of that commit', () => {
-  const config: Record<string, unknown> = resolveStored({}).config
+  const config: Record<string, unknown> = resolveStored({ version: 1 }).config
   for (const { path, kind, initial } of fields)
     if (kind !== 'variant' && kind !== 'names')
-      expect([path, config[path]]).toEqual([path, path === 'startFrom' ? 'scratch' : initial])
+      expect(config[toStandardPath(path)], path).toBe(path === 'startFrom' ? 'scratch' : initial)
   for (const part of ['algorithm', 'compressor', 'resetCompressor', 'privacy'])
     expect(config[part]).toMatchObject({ id: fieldAt(`${part}.id`).initial })
 })
@@ -42,7 +45,7 @@ it('settings of commit 41407ff keep the defaults of that commit', () => {
 it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))(
   '%s keeps its hyperparameters of commit 41407ff',
   (id, own) => {
-    const { algorithm } = resolveStored({ ...anyMethod, algorithm: { id } }).config
+    const { algorithm } = resolveStored({ version: 1, ...anyMethod, algorithm: { id } }).config
     expect(algorithm).toMatchObject({
       id,
       ...Object.fromEntries(
@@ -55,7 +58,12 @@ it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))(
 it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))(
   'the compressor %s keeps its hyperparameters of commit 41407ff',
   (id, own) => {
-    const { compressor } = resolveStored({ compressor: { id } }).config
+    const { compressor } = resolveStored({
+      version: 1,
+      algorithm: 'dmsgd',
+      compressUpdates: true,
+      compressor: { id },
+    }).config
     expect(compressor).toMatchObject({
       id,
       ...Object.fromEntries(
@@ -66,11 +74,14 @@ it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))(
 )
 
 it('a recording may have every value that its release allowed', () => {
-  const config = parseRunConfig({})
+  const config = read('41407ff/config.json')
   for (const { path, kind, options = [], min, max } of fields) {
     const values = kind === 'choice' ? options : [min, max].filter((value) => value !== undefined)
     for (const value of values)
-      expect(readPastConfig({ ...config, [path]: value })).toMatchObject({ [path]: value })
+      expect(readPastConfig({ ...config, [path]: value })).toHaveProperty(
+        toStandardPath(path),
+        findRenamedValue(path, value) ?? value,
+      )
   }
   expect(algorithms.map(({ id }) => id)).toEqual(
     expect.arrayContaining(fieldAt('algorithm.id').options ?? []),
@@ -98,7 +109,7 @@ it('the momentum of GT-DSUM changes once a round in new settings, and at each st
     [undefined, 1, 2, CONFIG_VERSION].map((version) =>
       momentum(version === undefined ? {} : { version }),
     ),
-  ).toEqual(['each-step', 'each-step', 'each-step', 'each-round'])
+  ).toEqual(['each-round', 'each-step', 'each-step', 'each-round'])
   const chosen = { version: 2, algorithm: { id: 'gt-dsum', momentumChanges: 'each-round' } }
   expect(resolveStored(chosen).config.algorithm.momentumChanges).toBe('each-round')
   expect(() => parseRunConfig({ algorithm: { id: 'gt-dsum', momentumChanges: 'never' } })).toThrow(
@@ -117,7 +128,6 @@ it('SparseLoCo averages over the senders in new settings only', () => {
     (version) => resolveStored({ version, algorithm: { id: 'sparse-loco' } }).config,
   )
   expect(configs.map(({ algorithm }) => algorithm.overSenders)).toEqual([false, false, true])
-  expect(configs.map((config) => toStoredConfig(config).version)).toEqual([3, 3, 6])
 })
 
 it('FedAdagrad has no momentum in new settings only', () => {
@@ -126,56 +136,154 @@ it('FedAdagrad has no momentum in new settings only', () => {
   expect([1, 4, CONFIG_VERSION].map(momentum)).toEqual([0.9, 0.9, 0])
 })
 
-it('small shards and candidates are drawn as in the version of the settings', () => {
-  const drawn = (settings: object) => {
-    const config = resolveStored({ algorithm: { id: 'fedavg' }, ...settings }).config
-    return [config.drawVersion, toStoredConfig(config).version]
-  }
-  // 10,000 images are 10 for each of 1,000 clients.
-  for (const settings of [
-    { clients: 1_000, sizeAlpha: 1 },
-    { clients: 100, candidates: 20 },
-  ]) {
-    expect(drawn({ ...settings, version: 4 })).toEqual([4, 3])
-    expect(drawn({ ...settings, version: 5 })).toEqual([5, 5])
-  }
-  for (const settings of [{ sizeAlpha: 1 }, { clients: 1_000 }, { candidates: 20 }])
-    expect(drawn({ ...settings, version: 5 })).toEqual([5, 3])
+describe.each([
+  ['c548bf4', false, {}],
+  ['41407ff', false, {}],
+  [
+    '071fe518',
+    false,
+    { attack: 'label-flip', byzantineBound: 'fixed-share', dirichletGroups: 'tens' },
+  ],
+  ['eb034445', false, { byzantineBound: 'attackers', cropPadding: 2, identityInit: true }],
+  [
+    '18ae91ca',
+    true,
+    { imageSize: 64, privacy: { id: 'secure-aggregation' }, testSplit: 'ungrouped' },
+  ],
+  ['6b46044b', true, { testTimeAugmentation: 2, testSplit: 'pooled', imageStatistics: 'cifar10' }],
+  ['fc830fe0', true, { quickEvaluations: false, batchSizes: 'equal' }],
+  ['2aa3baf6', false, { workers: 11, dirichletGroups: 'tens', splitLocalTests: false }],
+  ['35907820', false, { workers: 11, dirichletGroups: 'balanced', interimTestImages: 0 }],
+  ['9f6a32c0', false, { maxStaleness: 2 }],
+])('the config.json of commit %s', (commit, hasEarlierTrainer, expected) => {
+  const stored = read(`${commit}/config.json`)
+  const { earlierTrainer = false, ...config } = readPastConfig(stored)
+
+  it('keeps every value, under its standard name', () => {
+    const values = parseChoices(config)
+    for (const [path, value] of Object.entries(parseChoices(stored)))
+      if (!/^version$|Version$/.test(path))
+        expect(values[toStandardPath(path)], path).toEqual(findRenamedValue(path, value) ?? value)
+    expect(config).toMatchObject(expected)
+  })
+
+  it('says whether today’s trainer differs, also after it is stored again', () => {
+    expect(earlierTrainer).toBe(hasEarlierTrainer)
+    const pastConfig = readPastConfig(stored)
+    expect(readPastConfig(toStoredConfig(pastConfig))).toEqual(pastConfig)
+    expect(parseRunConfig(pastConfig).earlierTrainer).toBe(pastConfig.earlierTrainer)
+  })
+
+  it('gives a new run the same settings, and today’s trainer', () => {
+    const file = migrateSettings(toStoredConfig(readPastConfig(stored)))
+    expect(resolveConfig({}, { file, frontEnd: 'flags' }).config).toEqual(config)
+    expect(resolveStored(stored).config).toEqual(config)
+  })
 })
 
-it('stores a configuration with its version, and refuses a newer version', () => {
+it('knows which runs an earlier trainer or draw has computed differently', () => {
+  const differs = (version: number, settings: object) =>
+    readPastConfig({ version, ...settings }).earlierTrainer ?? false
+  const candidates = { algorithm: 'fedavg', clients: 100, candidates: 20 }
+  const tinyShards = { algorithm: 'fedavg', clients: 1_000, sizeAlpha: 1 }
+  for (const settings of [candidates, tinyShards])
+    expect([differs(4, settings), differs(5, settings)]).toEqual([true, false])
+  expect([6, 7].map((version) => differs(version, { algorithm: 'gt-muon' }))).toEqual([true, false])
+  const frozen = { model: 'resnet20-bn', freezeBatchNorm: 0.5 }
+  expect([7, 8].map((trainerVersion) => differs(10, { ...frozen, trainerVersion }))).toEqual([
+    true,
+    false,
+  ])
+  expect(differs(1, {})).toBe(false)
+})
+
+describe('a link or partial file', () => {
+  const resolve = (settings: object) => resolveStored(settings, { frontEnd: 'form' }).config
+
+  it('of version 5 has no recipes', () => {
+    expect(resolve({ version: 5, dataset: 'cifar10', model: 'resnet20-bn' })).toEqual({
+      ...parseRunConfig({}),
+      dataset: 'cifar10',
+      model: 'resnet20-bn',
+    })
+  })
+
+  it.each([
+    [{}, 10_000, 500],
+    [{ model: 'resnet20-gn' }, 50_000, 1_000],
+    [{ model: 'resnet20-gn', trainImages: 2_000 }, 2_000, 500],
+    [{ recipe: 'cifar10-vit', steps: 2 }, 50_000, 10_000],
+    [{ recipe: 'cifar10-lora' }, 50_000, 5_000],
+    [{ startFrom: 'photos' }, 800, 200],
+  ])('of version 10 keeps its part of CIFAR: %j', (settings, trainImages, testImages) => {
+    expect(resolve({ version: 10, dataset: 'cifar10', ...settings })).toMatchObject({
+      trainImages,
+      testImages,
+      interimTestImages: 0,
+    })
+  })
+
+  it('of version 10 keeps a typed rule dense', () => {
+    const settings = { recipe: 'demo', algorithm: { id: 'own-rule', rule: 'x = mix(x - eta g)' } }
+    expect(resolve({ version: 10, ...settings })).toMatchObject({
+      compressUpdates: false,
+      valueBits: 32,
+    })
+    expect(resolve(settings)).toMatchObject({ compressUpdates: true, valueBits: 4 })
+  })
+
+  it('keeps the published Dirichlet groups up to version 8, or if it names them', () => {
+    const groups = [{ version: 8 }, { version: 9 }, { version: 10, drawVersion: 5 }, {}].map(
+      (settings) => resolve({ workers: 11, ...settings }).dirichletGroups,
+    )
+    expect(groups).toEqual(['tens', 'balanced', 'tens', 'balanced'])
+  })
+
+  it('gets today’s recipes, with a note where they may have changed', () => {
+    const { config, notes } = resolveStored({ version: 7, recipe: 'cifar10-resnet20', workers: 8 })
+    expect(config.topology).toBe('kautz')
+    expect(notes).toEqual([{ field: 'version', text: expect.stringContaining('today’s values') }])
+    expect(resolveStored({ version: 10, recipe: 'demo' }).notes).toEqual([])
+  })
+
+  it('never gets DP noise that follows from the seed', () => {
+    const ownData = { dataset: 'own', classNames: ['a', 'b'], privacy: 'noise' }
+    expect(resolve({ version: 3, ...ownData }).repeatableNoise).toBe(false)
+  })
+
+  it('may give its version in quotes or as `defaults`, but a setting only once', () => {
+    for (const version of [{ version: '1' }, { defaults: 1 }])
+      expect(resolve(version).evaluateBetweenRounds).toBe(false)
+    expect(() => resolve({ shift: 'blur', featureSkew: 'color' })).toThrow(/the same setting/)
+  })
+})
+
+it('a model’s provenance keeps the rules of its split', () => {
+  const migrate = (split: object) => JSON.parse(migrateProvenance(JSON.stringify({ split }))).split
+  expect(
+    [5, 6, 7].map((pipelineVersion) => migrate({ seed: 1, drawVersion: 6, pipelineVersion })),
+  ).toEqual(
+    ['ungrouped', 'pooled', 'auto'].map((testSplit) => ({
+      seed: 1,
+      dirichletGroups: 'tens',
+      testSplit,
+    })),
+  )
+  const today = { dirichletGroups: 'balanced', testSplit: 'auto' }
+  expect(migrate(today)).toEqual(today)
+})
+
+it('stores a configuration as version 11, and refuses a newer version', () => {
   const config = parseRunConfig({ seed: 7 })
-  expect(toStoredConfig(config)).toEqual({ version: 3, ...config })
-  const newer = [
-    { algorithm: { id: 'diloco' } },
-    { robustAggregation: 'median', topology: 'complete' },
-    { algorithm: { id: 'fedadagrad' } },
-  ].map(parseRunConfig)
-  expect(newer.map((settings) => toStoredConfig(settings).version)).toEqual([4, 4, 5])
-  for (const settings of [config, ...newer])
-    expect(resolveStored(toStoredConfig(settings)).config).toEqual(settings)
+  expect(toStoredConfig(config)).toEqual({ version: 11, ...config })
+  for (const stored of [toStoredConfig(config), config])
+    expect(resolveStored(stored).config).toEqual(config)
   for (const version of [CONFIG_VERSION + 1, -1, 'one', '', null]) {
     expect(() => resolveStored({ version })).toThrow(ConfigError)
     expect(() => resolveStored({ version })).toThrow(
       /^version: got .*; this Tabswarm reads versions 0 to/,
     )
   }
-})
-
-it('reads a version in quotes as its number', () => {
-  expect(resolveStored({ version: '9' }).version).toBe(9)
-  expect(resolveStored({ version: '3', defaults: 3 }).version).toBe(3)
-})
-
-it('warns if a configuration is reused with so many workers that its draw gives one an IID shard', () => {
-  const stored = toStoredConfig(parseRunConfig({ recipe: 'cifar10-resnet20' }))
-  const listWarned = (changes: object) =>
-    resolveStored({ ...stored, ...changes }).notes.filter(({ field }) => field === 'drawVersion')
-  expect(listWarned({ workers: 11 })).toMatchObject([
-    { text: expect.stringMatching(/1 of 11 workers.*drawVersion 6/) },
-  ])
-  expect(listWarned({ workers: 11, drawVersion: 6 })).toEqual([])
-  expect(listWarned({ workers: 10 })).toEqual([])
 })
 
 it('refuses input that is not a configuration', () => {
@@ -185,25 +293,3 @@ it('refuses input that is not a configuration', () => {
     '__proto__: unknown field',
   )
 })
-
-it.each([
-  { algorithm: 'gt-muon' },
-  { algorithm: 'dmsgd', optimizer: 'adam' },
-  { algorithm: 'gt-dsgd', valueBits: 2 },
-  { algorithm: 'fedavg', optimizer: 'adam', biasRate: 4 },
-  { startFrom: 'backbone', labelSmoothing: 0.1 },
-])(
-  '%j resolves differently in version 6, and both results keep their meaning when stored',
-  (chosen) => {
-    const [before, now] = [6, 7].map(
-      (version) => resolveConfig(chosen, { version, frontEnd: 'form' }).config,
-    )
-    expect(now).not.toEqual(before)
-    expect([before, now].map((config) => toStoredConfig(config).version)).toEqual([3, 7])
-    for (const config of [before, now])
-      expect(resolveStored(toStoredConfig(config), { frontEnd: 'file' })).toMatchObject({
-        config,
-        notes: config.biasRate > 1 ? [{}] : [],
-      })
-  },
-)

@@ -121,14 +121,13 @@ export function migrateProvenance(json: string): string {
 
 /** @returns `version` is undefined if the settings name none, and so mean today */
 function splitOffVersion(input: unknown, isFromProgram: boolean) {
-  const { version: statedVersion, choices, ...fields } = parseChoices(input)
+  const { choices, ...fields } = parseChoices(input)
   // Files of up to version 10 could also give their version as `defaults`.
-  const { defaults, ...fieldsOfFile } = fields
-  const values = isFromProgram || statedVersion !== undefined ? fields : fieldsOfFile
-  const givenVersion = statedVersion ?? (isFromProgram ? undefined : defaults)
+  const versionKey = isFromProgram || 'version' in fields ? 'version' : 'defaults'
+  const { [versionKey]: givenVersion, ...values } = fields
   // The first release stored its configurations without a version. Today's have `dirichletGroups`.
   const isOfFirstRelease = isCompleteConfig(values) && !('dirichletGroups' in values)
-  const version = unquoteNumber(givenVersion) ?? (isOfFirstRelease ? 0 : undefined)
+  const version = givenVersion === undefined && isOfFirstRelease ? 0 : unquoteNumber(givenVersion)
   if (version === undefined || isConfigVersion(version))
     return { version, values, choices: choices === undefined ? undefined : parseChoices(choices) }
   const reason = `this Tabswarm reads versions 0 to ${CONFIG_VERSION}. Update it to open what a newer one has written`

@@ -4,6 +4,7 @@ import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { modalities } from '../modalities/index.ts'
 import { modelsWithBatchNorm } from '../models/index.ts'
 import { buildBaseModel } from './fields/model.ts'
+import { migrateSettings } from './migrate.ts'
 import { parseChoices } from './paths.ts'
 import { type NamedRecipe, namedRecipes, type RecipeName, recipeNames } from './recipes/named.ts'
 import { listNoteTexts, resolveConfig } from './resolve.ts'
@@ -26,9 +27,6 @@ it('reports the origin of every value', () => {
     steps: 'implied',
   })
   expect(notes).toEqual([])
-  expect(
-    resolveConfig({ algorithm: 'gt-dsum' }, { version: 2 }).origins['algorithm.momentumChanges'],
-  ).toBe('version')
 })
 
 const findTunedRate = (recipe: RecipeName, algorithm: string) =>
@@ -84,16 +82,13 @@ it('leaves out the parts of a recipe that conflict with a choice, and adds a not
   })
 })
 
-it('the fast recipe follows the optimizer, except in version 6', () => {
+it('the fast recipe follows the optimizer', () => {
   const chosen = { recipe: 'fast', dataset: 'cifar10', algorithm: 'dmsgd', optimizer: 'adamw' }
   expect(resolveConfig(chosen).config).toMatchObject({
     learningRate: 0.003,
     preferInt16: true,
     calibrationImages: 512,
   })
-  expect(
-    resolveConfig({ ...chosen, algorithm: 'fedavg' }, { version: 6 }).config.learningRate,
-  ).toBe(0.2)
 })
 
 it('fewer bits turn compression on, and a compressor alone does not', () => {
@@ -104,11 +99,7 @@ it('fewer bits turn compression on, and a compressor alone does not', () => {
     compressUpdates: true,
     compressor: { id: 'top-k' },
   })
-  for (const notes of [
-    notesOf({ valueBits: 2 }, { version: 6 }),
-    notesOf({ compressor: 'top-k' }),
-    notesOf({ valueBits: 2, dropRate: 0.1 }),
-  ])
+  for (const notes of [notesOf({ compressor: 'top-k' }), notesOf({ valueBits: 2, dropRate: 0.1 })])
     expect(notes.at(-1)).toMatch(/^(valueBits 2|compressor top-k) has no effect: .*compressUpdates/)
 })
 
@@ -123,7 +114,7 @@ it.each([
   expect(notesOf(chosen, { frontEnd: 'flags' })).toEqual([expect.stringMatching(`^${beginning}`)])
 })
 
-it('applies the text recipe with every privacy setting, and accepts the flags of earlier releases', () => {
+it('applies the text recipe with every privacy setting, and leaves out what conflicts with a choice', () => {
   const text = (chosen: object) =>
     resolveConfig({ dataset: 'speeches', ...chosen }, { frontEnd: 'flags' }).config
   expect(text({})).toMatchObject({
@@ -132,7 +123,7 @@ it('applies the text recipe with every privacy setting, and accepts the flags of
     optimizer: { id: 'adamw' },
     learningRate: 0.004,
   })
-  for (const id of ['masks', 'noise', 'secure-aggregation-and-dp'])
+  for (const id of ['secure-aggregation', 'dp', 'secure-aggregation-and-dp'])
     expect(text({ privacy: id })).toMatchObject({ privacy: { id }, optimizer: { id: 'adamw' } })
   expect(text({ s: 1, alpha: 0.1 })).toMatchObject({
     algorithm: { id: 'd-sum', s: 1 },
@@ -141,21 +132,15 @@ it('applies the text recipe with every privacy setting, and accepts the flags of
   })
 })
 
-it('adapts recipes to flags that override a partial file, but not a complete one', () => {
+it('adapts recipes to flags that override a partial file, but not a complete one without choices', () => {
   const over = (written: object) =>
-    resolveConfig(
-      { algorithm: 'd-sum' },
-      { frontEnd: 'flags', file: resolveStored(written, { frontEnd: 'file' }) },
-    )
+    resolveConfig({ algorithm: 'd-sum' }, { frontEnd: 'flags', file: migrateSettings(written) })
   const { config } = resolveConfig(main)
   expect(over({ ...main, version: 10 }).config).toEqual(
     resolveConfig({ ...main, algorithm: 'd-sum' }).config,
   )
   expect(over(toStoredConfig(config)).config.learningRate).toBe(config.learningRate)
-  expect(over({ localEpochs: 2 }).notes.map(({ field }) => field)).toEqual([
-    'version',
-    'localEpochs',
-  ])
+  expect(over({ localEpochs: 2 }).notes.map(({ field }) => field)).toEqual(['localEpochs'])
 })
 
 it('knows which models have BatchNorm', () => {
@@ -163,12 +148,6 @@ it('knows which models have BatchNorm', () => {
     (model) => buildBaseModel(resolveConfig({ model }).config).batchNormScope,
   )
   expect(new Set(modelsWithBatchNorm)).toEqual(new Set(built))
-})
-
-it('a stored configuration that a program passes without its version keeps its trainer', () => {
-  const { version: _, ...stored } = toStoredConfig(resolveConfig({ algorithm: 'gt-muon' }).config)
-  expect(resolveConfig(stored).config.trainerVersion).toBe(7)
-  expect(resolveConfig({ ...stored, trainerVersion: undefined }).config.trainerVersion).toBe(6)
 })
 
 it('fewer bits turn compression on even if the compressor has its own quantizer', () => {
@@ -188,8 +167,7 @@ it.each([
   )
 })
 
-it('shards may overlap only from version 8 on', () => {
+it('shards may overlap', () => {
   const overlapping = { partition: 'own-indices', indices: '[[0, 1], [1, 2]]', batchSize: 1 }
   expect(resolveConfig(overlapping).config.workers).toBe(2)
-  expect(() => resolveConfig(overlapping, { version: 7 })).toThrow(/indices.*without overlap/)
 })

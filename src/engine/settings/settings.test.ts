@@ -140,16 +140,20 @@ describe('parseRunConfig', () => {
       'model',
       /^got "gpt-tiny"; allowed with images: cnn-tiny, .* gpt-tiny learns from text$/,
     ],
-    [{ dataset: 'speeches', featureSkew: 'blur' }, 'shift', /^got blur, but .*; allowed: none/],
-    [{ secret: 'My code is 4711' }, 'secret', /^got My code is 4711, but .*; allowed: none/],
     [
-      { dataset: 'own-texts', secret: 'My code is 4711' },
-      'secret',
+      { dataset: 'speeches', featureSkew: 'blur' },
+      'featureSkew',
+      /^got blur, but .*; allowed: none/,
+    ],
+    [{ canary: 'My code is 4711' }, 'canary', /^got My code is 4711, but .*; allowed: none/],
+    [
+      { dataset: 'own-texts', canary: 'My code is 4711' },
+      'canary',
       /^got My code is 4711, but .*; allowed: none/,
     ],
     [
-      { dataset: 'speeches', secret: 'My code' },
-      'secret',
+      { dataset: 'speeches', canary: 'My code' },
+      'canary',
       /^got "My code"; allowed: none, or a sentence with one code/,
     ],
     [

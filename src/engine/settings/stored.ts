@@ -7,7 +7,7 @@ import type { RunConfig } from './fields/index.ts'
 import { CONFIG_VERSION, migrateSettings } from './migrate.ts'
 import { filterValues, parseChoices, type SettingValues } from './paths.ts'
 import { resolveConfig } from './resolve.ts'
-import type { ResolvedSettings, ResolveOptions } from './types.ts'
+import type { ResolvedSettings, ResolveOptions, SettingsFile } from './types.ts'
 
 export type StoredConfig = RunConfig & { version: number }
 
@@ -21,11 +21,16 @@ export const toStoredConfig = (config: RunConfig): StoredConfig => ({
  * a script passes to `window.lab`.
  * @throws ConfigError
  */
-export function resolveStored(
+export const resolveStored = (
   input: unknown,
   { isFromProgram, ...options }: ResolveOptions & { isFromProgram?: boolean } = {},
+): ResolvedSettings => resolveSettingsFile(migrateSettings(input, { isFromProgram }), options)
+
+/** @throws ConfigError */
+export function resolveSettingsFile(
+  file: SettingsFile,
+  options: ResolveOptions = {},
 ): ResolvedSettings {
-  const file = migrateSettings(input, { isFromProgram })
   if (file.choices) return resolveConfig({}, { ...options, file })
   const resolved = resolveConfig(file.values, options)
   return { ...resolved, notes: [...file.notes, ...resolved.notes] }

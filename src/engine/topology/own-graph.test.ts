@@ -180,9 +180,9 @@ it.each([
 describe('in the settings', () => {
   const own = (graph: string, more: object = {}) => ({ topology: 'own-graph', graph, ...more })
 
-  it('a graph is normalized, implies the number of workers, and needs version 7', () => {
+  it('a graph is normalized, and implies the number of workers', () => {
     const { config, origins } = resolveConfig(own('0 1 {}\n1 2 {}\n'))
-    expect(toStoredConfig(config)).toMatchObject({ version: 7, graph: '0 1;1 2', workers: 3 })
+    expect(toStoredConfig(config)).toMatchObject({ graph: '0 1;1 2', workers: 3 })
     expect(origins.workers).toBe('implied')
     expect(getRunIdentity(resolveConfig({}).config)).not.toHaveProperty('graph')
   })

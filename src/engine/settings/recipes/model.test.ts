@@ -7,16 +7,7 @@ import { parseRunConfig, resolveConfig } from '../resolve.ts'
 import { resolveStored, toStoredConfig } from '../stored.ts'
 import { modelsWithRecipe } from './model.ts'
 
-const recipeIn = ({
-  dataset,
-  model,
-  algorithm,
-  workers,
-  topology,
-  evaluateBetweenRounds,
-  trainerVersion,
-  ...others
-}: RunConfig) => others
+const recipeIn = ({ dataset, model, algorithm, workers, topology, ...others }: RunConfig) => others
 const plain = recipeIn(parseRunConfig({}))
 const imageModels = modalities.images.models
 
@@ -38,7 +29,7 @@ it('a model’s recipe fills in only the settings that the user leaves out', () 
 it.each(['cnn-tiny', 'mlp', 'logistic', 'own-layers'])(
   '%s keeps the schema’s defaults',
   (model) => {
-    expect(recipeIn(parseRunConfig({ dataset: 'cifar10', model }))).toEqual(plain)
+    expect(recipeIn(parseRunConfig({ model }))).toEqual(plain)
   },
 )
 
@@ -66,10 +57,10 @@ it('keeps a chosen length or data size instead of an epoch of all of CIFAR', () 
   })
   expect(run({ epochs: 2 })).toMatchObject({ steps: 390 })
   // The plain default fits into these shards, and the recipe's batch would not.
-  expect(run({ trainImages: 200 })).toMatchObject({ steps: 200, testImages: 500, batchSize: 32 })
+  expect(run({ trainImages: 200 })).toMatchObject({ steps: 200, batchSize: 32 })
   expect(run({ algorithm: { id: 'fedavg' }, clients: 100 })).toMatchObject({
     steps: 200,
-    trainImages: 10_000,
+    epochs: 0,
   })
   expect(run({ dataset: 'mnist' })).toMatchObject({ steps: 200, trainImages: 10_000 })
 })
@@ -98,43 +89,25 @@ it.each(algorithms.map(({ id }) => id))('ResNet20 on CIFAR freezes BatchNorm wit
   expect(config.freezeBatchNorm).toBe(0.3)
 })
 
-it.each([
-  ['gmc', { learningRate: 0.08, freezeBatchNorm: 0, calibrationImages: 0 }],
-  ['gt-muon', { learningRate: 0.015, freezeBatchNorm: 0.3, calibrationImages: 0 }],
-])('ResNet20 with %s keeps its former recipe in version 6', (id, former) => {
-  expect(
-    resolveStored({ version: 6, dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id } })
-      .config,
-  ).toMatchObject(former)
-})
-
-it.each(['gt-dsum', 'gmc'])('the ViT with %s keeps the rate of its family in version 6', (id) => {
-  expect(
-    resolveStored({ version: 6, dataset: 'cifar10', model: 'vit', algorithm: { id } }).config
-      .learningRate,
-  ).toBe(0.05)
-})
-
 it.each(['d-sum', 'gt-dsum'])(
   '%s gossips every two steps only in the recipe cifar10-resnet20',
   (id) => {
-    const findLocalSteps = (settings: object, version?: number) =>
-      resolveConfig({ recipe: 'cifar10-resnet20', algorithm: id, ...settings }, { version }).values[
+    const findLocalSteps = (settings: object) =>
+      resolveConfig({ recipe: 'cifar10-resnet20', algorithm: id, ...settings }).values[
         'algorithm.localSteps'
       ]
     expect(findLocalSteps({})).toBe(2)
     expect(findLocalSteps({ localSteps: 8 })).toBe(8)
     expect(findLocalSteps({ model: 'cnn' })).toBe(4)
     expect(findLocalSteps({ recipe: 'demo' })).toBe(4)
-    expect(findLocalSteps({}, 8)).toBe(4)
   },
 )
 
 it.each(['d-sum', 'gt-dsum', 'pr-sgd-m', 'gmc', 'gmc-plus'])(
-  'in the demo, %s has the length and the learning rate of its sweep, and in version 9 the former ones',
+  'in the demo, %s has the length and the learning rate of its sweep',
   (algorithm) => {
-    const resolveDemo = (settings: object, version?: number) =>
-      resolveConfig({ recipe: 'demo', algorithm, ...settings }, { version }).config
+    const resolveDemo = (settings: object) =>
+      resolveConfig({ recipe: 'demo', algorithm, ...settings }).config
     const { table } = JSON.parse(readFileSync('docs/results/sweeps/demo.json', 'utf8')) as {
       table: { config: RunConfig }[]
     }
@@ -142,7 +115,6 @@ it.each(['d-sum', 'gt-dsum', 'pr-sgd-m', 'gmc', 'gmc-plus'])(
       table.find(({ config }) => config.algorithm.id === algorithm)?.config ?? {}
     expect(resolveDemo({})).toMatchObject({ steps, learningRate, evaluateEvery: 72 })
     expect(resolveDemo({ steps: 10 }).steps).toBe(10)
-    expect(resolveDemo({}, 9)).toMatchObject({ steps: 48, learningRate: 0.08, evaluateEvery: 24 })
   },
 )
 
@@ -164,7 +136,7 @@ it('turns whitening off with privacy or the user’s own data, because it shares
   const whitens = (settings: object) =>
     parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
   expect(whitens({})).toBe(true)
-  for (const id of ['noise', 'masks', 'secure-aggregation-and-dp'])
+  for (const id of ['dp', 'secure-aggregation', 'secure-aggregation-and-dp'])
     expect(whitens({ privacy: { id } }), id).toBe(false)
   expect(whitens({ dataset: 'own', classNames: ['cat', 'dog'] })).toBe(false)
 })
@@ -174,7 +146,7 @@ it.each(imageModels)(
   { tags: 'long' },
   (model) => {
     for (const { id } of algorithms)
-      for (const version of [undefined, 3, 5]) {
+      for (const version of [3, 5]) {
         const settings = {
           version,
           dataset: 'cifar10',
@@ -188,22 +160,16 @@ it.each(imageModels)(
   },
 )
 
-it.each(modelsWithRecipe)(
-  'a run of %s is stored whole, in a version that earlier releases read',
-  (model) => {
-    const config = resolveStored({ version: 6, dataset: 'cifar10', model }).config
-    expect(recipeIn(config)).not.toEqual(plain)
-    expect(toStoredConfig(config).version).toBe(3)
-    expect(resolveStored(toStoredConfig(config)).config).toEqual(config)
-  },
-)
+it.each(modelsWithRecipe)('a run of %s is stored whole', (model) => {
+  const config = resolveStored({ dataset: 'cifar10', model }).config
+  expect(recipeIn(config)).not.toEqual(plain)
+  expect(resolveStored(toStoredConfig(config)).config).toEqual(config)
+})
 
 it('QG-GUTm and DPA have their own learning rates and schedules, which the user can override', () => {
   const of = (id: string, others = {}) => parseRunConfig({ algorithm: { id }, ...others })
   expect(of('qg-gutm')).toMatchObject({ learningRate: 0.0125, schedule: 'linear' })
   expect(of('dpa-1g')).toMatchObject({ learningRate: 0.1, schedule: 'constant' })
-  for (const id of ['dpa', 'dpa-1g'])
-    expect(resolveStored({ version: 6, algorithm: { id } }).config.learningRate).toBe(0.2)
   const vit = { model: 'vit' }
   expect(of('qg-gutm', vit)).toMatchObject({
     learningRate: of('d-sum', vit).learningRate / 2,

@@ -1,24 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
-import { listNoteTexts, parseRunConfig, resolveConfig, tryResolveConfig } from '../resolve.ts'
-import { resolveScripted, resolveStored, toStoredConfig } from '../stored.ts'
+import { migrateSettings } from '../migrate.ts'
+import { listNoteTexts, resolveConfig, tryResolveConfig } from '../resolve.ts'
+import { toStoredConfig } from '../stored.ts'
 
 const main = { recipe: 'cifar10-resnet20', workers: 16 }
 const today = {
   batchSize: 16,
   topology: 'kautz',
   algorithm: { beta: 0.9 },
-  trainerVersion: 9,
   learningRate: 0.013,
-  drawVersion: 6,
-}
-const before = {
-  batchSize: 64,
-  topology: 'ring',
-  algorithm: { beta: 0.8 },
-  trainerVersion: 7,
-  learningRate: 0.015,
-  steps: 336,
 }
 const notesOf = (settings: object) => listNoteTexts(resolveConfig({ ...main, ...settings }).notes)
 
@@ -64,19 +55,14 @@ describe('a recipe that adapts to the number of workers', () => {
       expect(resolveConfig({ ...main, workers }).config.steps * bytesPerStep).toBeLessThan(1e9)
   })
 
-  it('version 8 keeps the larger batches of its full run', () => {
-    expect(resolveConfig(main, { version: 8 }).config).toMatchObject({
-      batchSize: 24,
-      learningRate: 0.018,
-    })
-  })
-
   it('gives 30 workers a larger global batch in the full run, to save steps', () => {
     const inClass = resolveConfig({ ...main, workers: 30 }).config
     expect(inClass).toMatchObject({ batchSize: 16, steps: 728, learningRate: 0.021 })
   })
 
-  it('refuses nothing that version 7 allowed', { tags: 'long' }, () => {
+  it('refuses nothing that it would allow with the settings of four workers', {
+    tags: 'long',
+  }, () => {
     const others = [
       { participation: 0.5 },
       { dropRate: 0.1 },
@@ -84,18 +70,18 @@ describe('a recipe that adapts to the number of workers', () => {
       { secureAggregation: true },
       { clients: 100 },
     ]
+    const unadapted = { batchSize: 64, batchSizes: 'equal', topology: 'ring' }
     for (const { id } of algorithms)
       for (const other of [{}, ...others]) {
         const chosen = { ...main, ...other, 'algorithm.id': id }
-        if (tryResolveConfig(chosen, { version: 7 }).issues.length === 0)
+        if (tryResolveConfig({ ...chosen, ...unadapted }).issues.length === 0)
           expect(tryResolveConfig(chosen).issues, JSON.stringify(chosen)).toEqual([])
       }
   })
 
   it('adapts only once if a run’s stored configuration is given with its recipe', () => {
     const { config } = resolveConfig(main)
-    const file = resolveStored(toStoredConfig(config), { frontEnd: 'file' })
-    expect(file.version).toBe(10)
+    const file = migrateSettings(toStoredConfig(config))
     expect(resolveConfig({ recipe: main.recipe }, { file }).config).toEqual(config)
   })
 })
@@ -124,55 +110,4 @@ describe('a choice that scales badly with the workers', () => {
   ])('is not reported for %o', (settings) => {
     expect(notesOf(settings)).toEqual([])
   })
-})
-
-describe('version 7 does not adapt to the workers', () => {
-  it('as a flag, and as a whole configuration', () => {
-    const { config } = resolveConfig(main, { version: 7 })
-    expect(config).toMatchObject(before)
-    expect(toStoredConfig(config).version).toBe(7)
-    expect(parseRunConfig(config)).toEqual(config)
-    expect(resolveConfig({}, { file: resolveStored(toStoredConfig(config)) }).config).toEqual(
-      config,
-    )
-  })
-
-  it.each([{ version: 7 }, {}])('in a partial file: %o', (version) => {
-    const file = resolveStored({ ...version, recipe: main.recipe }, { frontEnd: 'file' })
-    const { config, notes } = resolveConfig({ workers: 16 }, { file, frontEnd: 'flags' })
-    expect(config).toMatchObject(before)
-    expect(notes.map(({ field }) => field)).toEqual([
-      ...('version' in version ? [] : ['version']),
-      'topology',
-      'batchSize',
-    ])
-  })
-
-  it('but a script that names no version gets the current recipe', () => {
-    expect(resolveScripted(main, {}).config).toMatchObject(today)
-  })
-})
-
-it('version 8 resolves to the same runs as before', () => {
-  const inVersion8 = (settings: object) => resolveConfig(settings, { version: 8 }).config
-  expect(inVersion8(main)).toMatchObject({
-    batchSize: 24,
-    learningRate: 0.018,
-    drawVersion: 5,
-    splitLocalTests: false,
-  })
-  expect(toStoredConfig(inVersion8(main)).version).toBe(8)
-  expect(inVersion8({ recipe: main.recipe, epochs: 0.7 })).toMatchObject({
-    batchSize: 64,
-    learningRate: 0.015,
-    freezeBatchNorm: 0.75,
-  })
-  expect(inVersion8({ recipe: 'cifar10-lora' }).testImages).toBe(10_000)
-})
-
-it('a stored configuration with quick evaluations keeps its trainer when flags repeat it', () => {
-  const { config } = resolveConfig(main, { version: 9 })
-  expect(config).toMatchObject({ quickEvaluations: true, trainerVersion: 8 })
-  const file = resolveStored(toStoredConfig(config), { frontEnd: 'file' })
-  expect(resolveConfig({}, { file, frontEnd: 'flags' }).config).toEqual(config)
 })

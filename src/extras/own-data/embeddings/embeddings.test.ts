@@ -143,7 +143,7 @@ it.each([
   ],
   [
     { dataset: 'own', classNames: ['a', 'b'], featureSkew: 'blur' },
-    'shift: got "blur"; allowed with own images and the pretrained backbone: none',
+    'featureSkew: got "blur"; allowed with own images and the pretrained backbone: none',
   ],
 ])('refuses %j', (settings, message) => {
   expect(() => parseRunConfig({ ...settings, startFrom: 'backbone' })).toThrow(message)

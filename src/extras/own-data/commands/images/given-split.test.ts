@@ -69,8 +69,7 @@ it.each(['pets', 'saved', 'saved/mnist'])(
     const run = await prepareRunFromFlags({ ...flags, dataset: `folder:${root}/${place}` })
     expect(sidesOf(run)).toMatchObject({ allLearned: of('train'), allTested: of('test') })
     expect(toStoredConfig(run.config)).toMatchObject({
-      version: 7,
-      pipelineVersion: 7,
+      testSplit: 'auto',
       trainImages: 20,
     })
     expect(run.config.classNames).toEqual(place === 'pets' ? ['cat', 'dog'] : ['0', '1'])
@@ -91,13 +90,12 @@ it('workers are tested on the classes that they have, and validation images come
   expect([...tuned.allLearned, ...tuned.allTested].sort((a, b) => a - b)).toEqual(of('train'))
 })
 
-it('ignores the given split in earlier pipeline versions, their stored runs, and runs from their models', {
+it('ignores the given split in a pooled run, with its stored settings, and in runs from its model', {
   tags: 'long',
 }, async () => {
-  const old = await prepareRunFromFlags({ ...flags, defaults: 6 })
+  const old = await prepareRunFromFlags({ ...flags, testSplit: 'pooled' })
   expect(toStoredConfig(old.config)).toMatchObject({
-    version: 6,
-    pipelineVersion: 6,
+    testSplit: 'pooled',
     trainImages: 24,
   })
   expect(sidesOf(old).allLearned).toHaveLength(24)

@@ -186,15 +186,15 @@ describe('.npz', () => {
     // 71 / 255, and the root of 100 · 35 / 12 + 400 · 2 + 9 · 2 over 255
     expect(config.imageStatistics).toBe('0.2784/0.1306')
     const others: Record<string, string>[] = [
-      { defaults: '7' },
       { model: 'cnn' },
-      { model: 'cnn-tiny' },
       { privacy: 'dp', algorithm: 'fedavg' },
     ]
     for (const flags of others)
       expect(
         (await read(gray, { workers: '1', model: 'logistic', ...flags })).config.imageStatistics,
       ).toBe('cifar10')
+    const byDefault = await read(gray, { workers: '1', model: 'cnn-tiny' })
+    expect(byDefault.config.imageStatistics).toMatch(/^0\.\d+\/0\.\d+$/)
     const colored = await read(
       keras((images) => bytes(images, 'NHWC')),
       { ...inOrder, imageStatistics: '0.5/0.5' },
