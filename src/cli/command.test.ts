@@ -232,3 +232,11 @@ it('adds a note if the command alone cannot repeat the run', () => {
     note: expect.stringMatching(/refuses .* --alpha: got /),
   })
 })
+
+it('says so if an earlier trainer has computed the run that it repeats', () => {
+  const config = { ...parseRunConfig({ algorithm: 'gt-muon' }), earlierTrainer: true as const }
+  expect(buildRepeatCommand({ config })).toEqual({
+    words: ['simulate', '--algorithm', 'gt-muon'],
+    note: expect.stringContaining('earlier trainer'),
+  })
+})

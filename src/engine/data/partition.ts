@@ -448,13 +448,6 @@ export interface ShardSizeSettings {
   sizeAlpha: number
 }
 
-/** Returns whether the shards have random sizes, and are so small that their minimum is lowered. */
-export const hasSmallUnevenShards = (
-  { partition, sizeAlpha }: Pick<ShardSizeSettings, 'partition' | 'sizeAlpha'>,
-  meanSize: number,
-): boolean =>
-  ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * MIN_SHARD_SIZE
-
 /**
  * Returns the effective number of classes of a shard: the exponential of its labels' entropy. It is
  * k for k classes with equal counts.

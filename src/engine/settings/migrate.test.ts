@@ -249,6 +249,10 @@ describe('a link or partial file', () => {
   it('never gets DP noise that follows from the seed', () => {
     const ownData = { dataset: 'own', classNames: ['a', 'b'], privacy: 'noise' }
     expect(resolve({ version: 3, ...ownData }).repeatableNoise).toBe(false)
+    // Only the stored run itself has it.
+    const stored = { ...read('18ae91ca/config.json'), privacy: { id: 'noise' } }
+    expect(resolve(stored).repeatableNoise).toBe(false)
+    expect(readPastConfig(stored).repeatableNoise).toBe(true)
   })
 
   it('may give its version in quotes or as `defaults`, but a setting only once', () => {

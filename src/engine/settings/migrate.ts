@@ -13,7 +13,7 @@
 import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
 import { truncateText } from '../base/errors.ts'
 import { getOwnIndices } from '../data/own-indices.ts'
-import { hasSmallUnevenShards, hasUnequalGroups, MIN_ALPHA } from '../data/partition.ts'
+import { hasUnequalGroups, MIN_ALPHA } from '../data/partition.ts'
 import { findUserData } from '../modalities/index.ts'
 import { findDifferentialPrivacy, isPrivacySwitch } from '../protection/privacy.ts'
 import { freezesBatchNorm } from './constraints/training.ts'
@@ -95,8 +95,16 @@ export function readPastConfig(input: unknown): RunConfig {
   const hasEarlierTrainer = stored
     ? differsFromTodaysTrainer(merged.config, stored)
     : isObject(input) && input.earlierTrainer === true
+  // Up to version 6, DP noise followed from the seed on the user's data too. A new run that reuses
+  // these settings does not inherit that.
+  const hadPublicNoise =
+    version <= 6 &&
+    !('repeatableNoise' in storedValues) &&
+    findUserData(merged.config) &&
+    findDifferentialPrivacy(merged.config)
   return {
     ...addDerivedSettings(merged.config),
+    ...(hadPublicNoise && { repeatableNoise: true }),
     ...(hasTinyAlpha && { alpha }),
     ...(hasEarlierTrainer && { earlierTrainer: true }),
   }
@@ -209,7 +217,6 @@ function completeAsStored(stored: RenamedSettings): SettingValues {
     ...parseChoices(run),
     ...(dependsOnGroups(run) && (draw <= 5 || hasUserData) && { dirichletGroups: 'tens' }),
     ...(hasFormerSplit && { testSplit: toTestSplit(pipeline) }),
-    ...(version <= 6 && hasUserData && findDifferentialPrivacy(run) && { repeatableNoise: true }),
     ...values,
   }
 }
@@ -218,8 +225,9 @@ function completeAsStored(stored: RenamedSettings): SettingValues {
 function differsFromTodaysTrainer(run: RunConfig, stored: RenamedSettings): boolean {
   const { trainer, draw, pipeline } = readSwitches(stored)
   const meanShardSize = (run.trainImages - run.heldOutImages) / (run.clients || run.workers)
-  const dependsOnDraw =
-    (usesClientSampling(run) && run.candidates > 0) || hasSmallUnevenShards(run, meanShardSize)
+  const hasTinyUnevenShards =
+    ['iid', 'dirichlet'].includes(run.partition) && run.sizeAlpha > 0 && meanShardSize < 20
+  const dependsOnDraw = hasTinyUnevenShards || (usesClientSampling(run) && run.candidates > 0)
   return (
     (trainer <= 6 && dependsOnTrainer6(run)) ||
     // Frozen BatchNorm was not folded into its convolution, which rounds differently.

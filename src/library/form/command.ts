@@ -210,6 +210,8 @@ function explainIrreproducibility(
     const { field, message } = refusal
     return `The lab refuses such runs today. ${getFieldFlag({ path: field })}: ${formatFieldIssue(field, message)}`
   }
+  if (config.earlierTrainer)
+    return 'An earlier trainer computed this run, so today the model will differ slightly.'
   const userData = findUserData(config)
   if (userData)
     return `The command has none of the ${getDataNouns(config.dataset).data}: put ${userData.pathDescription} in place of PATH.`
@@ -237,7 +239,7 @@ function explainIrreproducibility(
  * for tables, and name the columns instead of giving the layout on which the workers have agreed.
  */
 function findTableFlags(
-  { dataset, table, workers, partition, model, steps, privacy, testSplit }: RunConfig,
+  { dataset, table, workers, partition, model, steps, privacy }: RunConfig,
   draft: Draft,
 ): Draft | null {
   const layout = parseTableLayout(table)
@@ -255,7 +257,6 @@ function findTableFlags(
     ...(partition !== 'owners' && { workers }),
     // Unless they are given, these would follow from the rows, or from the current defaults.
     ...((model === 'mlp-ple' || shouldCrossValidate(layout)) && { model }),
-    ...(!layout.version && { testSplit }),
     ...('noiseMultiplier' in privacy && { privacy, steps }),
   })
   const numericCategoryColumns = columns.filter(

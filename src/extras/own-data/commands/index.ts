@@ -34,6 +34,6 @@ function describeCanaryExposure(config: RunConfig, averagedWeights: Float32Array
   const exposure = measureExposure(toTrainedModel(config, averagedWeights), canary)
   const { rank, codes } = exposure
   return [
-    `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${canary.code} (exposure ${computeExposureBits(exposure).toFixed(1)} bits)`,
+    `canary: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${canary.code} (exposure ${computeExposureBits(exposure).toFixed(1)} bits)`,
   ]
 }

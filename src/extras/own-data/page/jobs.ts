@@ -24,7 +24,7 @@ export interface GenerationRequest extends SamplingOptions {
    * A canary, which is a secret planted in the training text. Its exposure, a measure of how well
    * the model has memorized it, is computed after the generation.
    */
-  secret?: Canary | null
+  canary?: Canary | null
 }
 
 /** Computes the embedding of an image. It is set by the job `openBackbone`. */
@@ -90,7 +90,7 @@ export const jobs = {
       trained: trainedModel,
       beginning: prompt,
       maxCharacters,
-      secret: canary,
+      canary,
       ...options
     }: GenerationRequest,
     onWord: (word: string) => boolean | Promise<boolean>,

@@ -77,7 +77,7 @@ export function startTextSampling(generateText = generateTextInThread): void {
       const request = {
         trained: toTrainedModel(run.config, weights),
         beginning,
-        secret: parseCanary(run.config.canary),
+        canary: parseCanary(run.config.canary),
         temperature: DEFAULT_TEMPERATURE,
         seed: SEED,
         maxCharacters: SAMPLE_CHARACTERS,
