@@ -13,8 +13,8 @@ const world = freshWorld()
 
 const STEPS = 14
 const COMPUTE_MS = 1_500
-/** With the last two, a pupil hears from the new host before it hears the teacher's goodbye. */
-const SEEDS = [...Array.from({ length: 20 }, (_, i) => i + 1), 46, 53]
+/** With 1, 17 and 35, a pupil hears from the new host before it hears the teacher's goodbye. */
+const SEEDS = [...Array.from({ length: 20 }, (_, i) => i + 1), 35]
 
 /**
  * Gives a page a worker that follows its orders, and mixes a vector with its neighbors in each
@@ -71,12 +71,14 @@ it.each(SEEDS)(
     await world.settle(9_000)
     expect(pupils[0].step).toBeGreaterThan(0)
 
+    // This times the pupil's own steps. Its charts get only a sample of them in a run of this size.
     let [steppedAtMs, standstillMs] = [performance.now(), 0]
-    pupils[0].coordinator.onMetrics((events) => {
-      if (!events.some(({ type, rank }) => type === 'step' && rank === pupils[0].rank)) return
+    const train = pupils[0].train.bind(pupils[0])
+    pupils[0].train = (steps) => {
       standstillMs = Math.max(standstillMs, performance.now() - steppedAtMs)
       steppedAtMs = performance.now()
-    })
+      train(steps)
+    }
     // The last pupil comes between 3 s before the reload and 3 s after it. The page takes 0.1 to
     // 2.5 s to load.
     let again = teacher

@@ -6,7 +6,7 @@ import { Room } from './room.ts'
 import { deriveRoomKey } from './room-key.ts'
 import { advanceTime, expectOneRoom, listTabIds, RoomWorld } from './room-world.fixture.ts'
 import { FakeNetwork } from './signaling.fixture.ts'
-import { type Connection, offlineSignaling } from './signaling.ts'
+import type { Connection } from './signaling.ts'
 
 let world: RoomWorld
 beforeEach(() => {
@@ -194,55 +194,6 @@ describe('a room name in another letter case', () => {
     const third = world.join({ room: 'CLASS-7' })
     await advanceTime(4_000)
     expectOneRoom([second, third], second)
-  })
-
-  it('leads to the same room if the first two tabs are slow to tick', async () => {
-    const first = [world.join({ room: 'class-7' })]
-    const slow = [vi.spyOn(first[0], 'tick').mockReturnValue()]
-    await advanceTime(200)
-    first.push(world.join({ room: 'class-7' }))
-    slow.push(vi.spyOn(first[1], 'tick').mockReturnValue())
-    await advanceTime(500)
-    const third = world.join({ room: 'Class-7' })
-    await advanceTime(2_000)
-    for (const spy of slow) spy.mockRestore()
-    await advanceTime(4_000)
-    expectOneRoom([...first, third], first[0])
-  })
-
-  it.each([
-    { broken: 3, asked: 4, tabs: 2 },
-    { broken: 100, asked: 12, tabs: 1 },
-  ])('is asked for $asked times if $broken connections break', async ({ broken, asked, tabs }) => {
-    world.join({ room: 'class-7' })
-    await advanceTime(2_000)
-    const page = world.network.addPage()
-    const { register } = page
-    let asks = 0
-    page.register = (id, handlers) =>
-      (id.startsWith('tabswarm-asks') && ++asks <= broken ? offlineSignaling.register : register)(
-        id,
-        handlers,
-      )
-    const other = world.join({ room: 'Class-7', signaling: page })
-    await advanceTime(4_000)
-    expect([asks, other.getState().tabs.length]).toEqual([asked, tabs])
-  })
-
-  it('keeps tabs with the same spelling together, also if their release distinguishes letter case', async () => {
-    // Such a tab takes only the ids of its own spelling.
-    const page = world.network.addPage()
-    const { register } = page
-    page.register = (id, handlers) =>
-      register(id.startsWith('tabswarm-sign') ? `none-${id}` : id, handlers)
-    const older = world.join({ room: 'Class-7', signaling: page })
-    await advanceTime(2_000)
-    const newer = world.join({ room: 'Class-7' })
-    await advanceTime(2_000)
-    expectOneRoom([older, newer], older)
-    const other = world.join({ room: 'class-7' })
-    await advanceTime(4_000)
-    expectOneRoom([older, newer, other], older)
   })
 
   it('is another room with another secret', async () => {

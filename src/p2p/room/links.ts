@@ -54,20 +54,12 @@ export class Links {
   /** When to dial each peer again, as a value of `uptimeS`, and how long the last backoff was. */
   private retries = new Map<PeerId, { dueS: number; waitS: number }>()
   private uptimeS = 0
-  private key: Uint8Array
 
   constructor(private readonly options: LinksOptions) {
-    this.key = options.key
     this.registration = options.signaling.register(options.selfId, {
       onState: options.onSignalingState,
       onConnection: (connection) => this.accept(connection),
     })
-  }
-
-  /** Closes all channels, and authenticates new ones with another room's key. */
-  switchKey(key: Uint8Array): void {
-    this.closeAll()
-    this.key = key
   }
 
   get(peer: PeerId): PeerSession | undefined {
@@ -187,7 +179,7 @@ export class Links {
     const { selfId, onMessage, admit, onData } = this.options
     const session = new PeerSession(connection, {
       selfId,
-      key: this.key,
+      key: this.options.key,
       expectedPeer,
       isOutgoing,
       handlers: {

@@ -75,7 +75,7 @@ export class Membership {
    * rendezvous id.
    */
   private hasRecalled = false
-  private rendezvous: Rendezvous
+  private readonly rendezvous: Rendezvous
   private readonly election: LeaderElection
   /** The secret behind this tab's former id; null once a host has received it. */
   private formerSecret: string | null
@@ -89,36 +89,21 @@ export class Membership {
   private joinSession: PeerSession | undefined
 
   constructor(private readonly options: MembershipOptions) {
-    const { selfId, formerSecret, tab, rendezvousId, links } = options
+    const { selfId, formerSecret, tab, signaling, rendezvousId, links } = options
     this.formerSecret = formerSecret
     this.ownTab = tab
     this.documentCopy = createSoloDocument(selfId, tab)
     this.election = new LeaderElection(selfId, links)
-    this.rendezvous = this.createRendezvous(rendezvousId)
-    this.rendezvous.acquire()
-  }
-
-  private createRendezvous(id: PeerId): Rendezvous {
-    const { signaling, links } = this.options
-    const rendezvous: Rendezvous = new Rendezvous({
+    this.rendezvous = new Rendezvous({
       signaling,
-      id,
+      id: rendezvousId,
       links,
-      isWanted: () =>
-        rendezvous === this.rendezvous && (this.phase === 'joining' || this.host !== null),
+      isWanted: () => this.phase === 'joining' || this.host !== null,
       onHeld: () => this.onRendezvousHeld(),
       sendJoinRequest: (session) => this.sendJoinRequest(session),
       onFailure: (message) => this.onJoinFailure(message),
     })
-    return rendezvous
-  }
-
-  /** Leaves this room and looks for another one. */
-  moveToRendezvous(id: PeerId): void {
-    this.leaveHost('joining')
-    this.rendezvous = this.createRendezvous(id)
     this.rendezvous.acquire()
-    this.options.onChange()
   }
 
   get document(): RoomDocument {

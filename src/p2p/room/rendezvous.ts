@@ -7,7 +7,7 @@
 
 import type { PeerId } from '../wire/types.ts'
 import type { Links } from './links.ts'
-import { deriveCaseInsensitiveId, deriveRoomKey } from './room-key.ts'
+import { deriveRoomKey } from './room-key.ts'
 import type { PeerSession } from './session.ts'
 import type { Registration, Signaling } from './signaling.ts'
 
@@ -195,33 +195,27 @@ export class Rendezvous {
  * signaling server does not answer.
  * @param room the room's name, in any letter case
  */
-export async function isRoomOccupied(
+export function isRoomOccupied(
   signaling: Signaling,
   room: string,
   secret: string,
 ): Promise<boolean | null> {
-  const isTaken = (id: PeerId) =>
-    new Promise<boolean | null>((resolve) => {
-      const settle = (result: boolean | null) => {
-        clearTimeout(deadline)
-        registration.release()
-        resolve(result)
-      }
-      const registration = signaling.register(id, {
-        onState: (state) => {
-          if (state !== 'lost') settle(state === 'taken')
-        },
-        // Somebody else looks for the room at this moment.
-        onConnection: (connection) => connection.close(),
-      })
-      const deadline = setTimeout(() => settle(null), REGISTER_TIMEOUT_MS)
+  const { rendezvousId } = deriveRoomKey(room, secret)
+  return new Promise((resolve) => {
+    const settle = (result: boolean | null) => {
+      clearTimeout(deadline)
+      registration.release()
+      resolve(result)
+    }
+    const registration = signaling.register(rendezvousId, {
+      onState: (state) => {
+        if (state !== 'lost') settle(state === 'taken')
+      },
+      // Somebody else looks for the room at this moment.
+      onConnection: (connection) => connection.close(),
     })
-  // The case-insensitive id (name-spelling.ts) covers all spellings of the name, but is registered
-  // a moment after the rendezvous id.
-  return (
-    (await isTaken(deriveRoomKey(room, secret).rendezvousId)) ||
-    isTaken(deriveCaseInsensitiveId(room, secret))
-  )
+    const deadline = setTimeout(() => settle(null), REGISTER_TIMEOUT_MS)
+  })
 }
 
 const SILENT_HOST_MESSAGE =

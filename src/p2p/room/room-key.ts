@@ -19,24 +19,14 @@ export interface RoomKey {
   key: Uint8Array
 }
 
+/** Letter case does not matter in the name, so `Class-7` and `class-7` are one room. */
 export function deriveRoomKey(room: string, secret: string): RoomKey {
   const digest = (purpose: string) =>
-    sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room, secret])))
+    sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room.toLowerCase(), secret])))
   return {
     rendezvousId: `tabswarm-desk-${bytesToHex(digest('rendezvous id')).slice(0, 32)}`,
     key: digest('key'),
   }
-}
-
-/** Returns the form of a room's name in which letter case does not matter. */
-export const foldRoomName = (room: string): string => room.toLowerCase()
-
-/** Returns the id that is the same for all letter cases of a room's name (see name-spelling.ts). */
-export function deriveCaseInsensitiveId(room: string, secret: string): PeerId {
-  const digest = sha256(
-    utf8ToBytes(JSON.stringify(['tabswarm', 'signpost', foldRoomName(room), secret])),
-  )
-  return `tabswarm-sign-${bytesToHex(digest).slice(0, 32)}`
 }
 
 /** Returns random bytes in hex. */

@@ -37,10 +37,9 @@ import { HostClaim, type InterimPlanFilter } from './lock.ts'
 import { Membership } from './membership.ts'
 import type { FindActiveRun } from './merging.ts'
 import { encodeMessage } from './messages.ts'
-import { SpellingResolver } from './name-spelling.ts'
 import { type Channel, NamedChannels, type RelayCheck, type Schema } from './named-channels.ts'
 import { TabRecaller } from './recall.ts'
-import { deriveRoomKey, type RoomKey } from './room-key.ts'
+import { deriveRoomKey } from './room-key.ts'
 import { buildRoomState, type RoomState } from './room-state.ts'
 import type { PeerSession } from './session.ts'
 import type { ChannelMeasurement, Signaling, SignalingState } from './signaling.ts'
@@ -101,9 +100,7 @@ export class Room {
    * The id under which the room's host is found on the signaling server. It follows from the room's
    * name and secret.
    */
-  private rendezvousId: PeerId
-  /** Finds the room if its tabs write its name in another letter case. */
-  private readonly spellingResolver: SpellingResolver
+  private readonly rendezvousId: PeerId
   private readonly dialer: Dialer
   private signalingState: RoomState['signaling'] = 'connecting'
   private readonly errors = new Map<string, string>()
@@ -172,26 +169,11 @@ export class Room {
       recall: new TabRecaller(id, this.links, rendezvousId, storage),
       maxTabs,
       errors: this.errors,
-      onChange: () => {
-        this.spellingResolver.onChange()
-        this.publishState()
-      },
+      onChange: () => this.publishState(),
       onTabLost: (id, reason) => this.listeners.loss.forEach((listener) => listener(id, reason)),
       onMessage: (from, body) => this.listeners.message.forEach((listener) => listener(from, body)),
     })
     this.dialer = new Dialer(id, this.links, this.membership, this.errors)
-    this.spellingResolver = new SpellingResolver({
-      signaling,
-      room,
-      secret,
-      // Besides the host, the two oldest tabs try to hold the id by which other spellings find the
-      // room, because the host may run a release without this feature.
-      shouldHoldId: () =>
-        this.membership.phase === 'joined' &&
-        (this.isHost || Object.keys(this.document.tabs).indexOf(this.selfId) < 2),
-      isAlone: () => this.isHost && Object.keys(this.document.tabs).length === 1,
-      onOtherSpelling: (room) => this.switchRoom(deriveRoomKey(room, secret)),
-    })
     signal?.addEventListener('abort', () => this.leave(), { once: true })
     if (signal?.aborted) this.leave()
   }
@@ -277,22 +259,13 @@ export class Room {
     this.tickedAtMs = nowMs
     this.links.tick()
     this.membership.tick()
-    this.spellingResolver.tick()
     if (this.dialer.updateNewcomerError(this.rendezvousId)) this.publishState()
     this.dialer.dialNeededPeers()
   }
 
   /** Says goodbye, so that the others need not wait. The room cannot be used afterwards. */
   leave(): void {
-    this.spellingResolver.release()
     if (this.membership.phase !== 'left') this.membership.leave()
-  }
-
-  /** Leaves for the room whose tabs write this name in another letter case. */
-  private switchRoom({ key, rendezvousId }: RoomKey): void {
-    this.rendezvousId = rendezvousId
-    this.links.switchKey(key)
-    this.membership.moveToRendezvous(rendezvousId)
   }
 
   // --- the partners in a run ---

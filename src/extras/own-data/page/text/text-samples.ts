@@ -20,7 +20,7 @@ import { writingTexts } from './texts.ts'
 
 /**
  * Returns the prompt, which is the same for all samples of a run, so that they can be compared. A
- * canary (the setting `secret`) is a sentence with a secret code that is planted in the training
+ * canary (the setting `canary`) is a sentence with a secret code that is planted in the training
  * text. With one, the prompt is its prefix, so that the model may reveal the code. For the users'
  * own texts, which can be about anything, the prompt is empty.
  */
