@@ -50,17 +50,21 @@ export function findMinimalChoices(
     }
     mismatches = findMismatches(choices)
   }
-  // Remove each choice whose removal causes no new mismatch.
-  const removablePaths = Object.keys(choices).filter((path) => !(path in fixedChoices))
-  let neededCount = Object.keys(fixedChoices).length
-  for (const path of removablePaths.reverse()) {
-    if (neededCount > maxCount) break
-    const fewerChoices = filterValues(choices, (otherPath) => otherPath !== path)
-    const isNeeded = findMismatches(fewerChoices).some(
-      (otherPath) => otherPath === path || !mismatches.includes(otherPath),
-    )
-    if (isNeeded) neededCount++
-    else choices = fewerChoices
+  // Remove each choice whose removal causes no new mismatch. That can make a choice needless that
+  // was needed before, so the search is repeated.
+  for (let countBefore = 0; countBefore !== Object.keys(choices).length; ) {
+    countBefore = Object.keys(choices).length
+    const removablePaths = Object.keys(choices).filter((path) => !(path in fixedChoices))
+    let neededCount = Object.keys(fixedChoices).length
+    for (const path of removablePaths.reverse()) {
+      if (neededCount > maxCount) return choices
+      const fewerChoices = filterValues(choices, (otherPath) => otherPath !== path)
+      const isNeeded = findMismatches(fewerChoices).some(
+        (otherPath) => otherPath === path || !mismatches.includes(otherPath),
+      )
+      if (isNeeded) neededCount++
+      else choices = fewerChoices
+    }
   }
   return choices
 }

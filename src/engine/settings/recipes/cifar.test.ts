@@ -18,6 +18,7 @@ it('tests the final model on all test images, and the earlier ones on a sample',
     quickEvaluations: true,
     interimTestImages: 0,
   })
+  expect(onCifar({ recipe: 'cifar10-vit', epochs: 0.4 }).testImages).toBe(10_000)
 })
 
 it('takes a sample if the run is too short for the whole test set', () => {

@@ -16,11 +16,11 @@ const SAMPLE_IMAGES = 1_000
 /** The test images of each local model, unless its share of the test set is larger. */
 export const LOCAL_TEST_IMAGES = 250
 /**
- * The last evaluation tests each image with the averaged and with one local model, which takes
- * about 0.6 times as long as training on it. So with this many training images for each test image,
- * it adds at most a quarter to the run.
+ * With this many training images for each test image, the last evaluation adds at most a quarter to
+ * a run. Testing an image takes about 0.3 times as long as training on it, and it is tested with
+ * the averaged and with one local model. With quick evaluations, only a fifth get the second test.
  */
-const MIN_TRAINED_PER_TEST_IMAGE = 2.5
+const MIN_TRAINED_PER_TEST_IMAGE = { full: 2.5, quick: 1.5 }
 
 export const isCifar = ({ dataset }: { dataset?: unknown }): boolean =>
   Object.hasOwn(cifarFormats, String(dataset))
@@ -36,7 +36,8 @@ export const suggestCifarTrainingSet = ({ run }: StageInput): StageLayers => [
 export function suggestCifarTestSet({ run, layerValues }: StageInput): StageLayers {
   if (!isCifar(run) || 'testImages' in layerValues) return []
   const trainedImages = countRunSteps(run) * run.workers * countImagesPerStep(run, 0)
-  const affordableSamples = Math.floor(trainedImages / MIN_TRAINED_PER_TEST_IMAGE / SAMPLE_IMAGES)
+  const minTrained = MIN_TRAINED_PER_TEST_IMAGE[hasQuickEvaluations(run) ? 'quick' : 'full']
+  const affordableSamples = Math.floor(trainedImages / minTrained / SAMPLE_IMAGES)
   const testImages = Math.min(CIFAR_TEST_IMAGES, Math.max(1, affordableSamples) * SAMPLE_IMAGES)
   // A validation set has the size that its user has chosen, in every evaluation.
   if (run.heldOutImages > 0) return [{ origin: 'dataset', values: { testImages } }]
