@@ -82,7 +82,7 @@ export interface RoomActions {
 
 /** A run that is about to begin. */
 export interface LaunchRequest {
-  config: RunConfigInput
+  config: RunConfigInput & Pick<RunConfig, 'earlierTrainer'>
   simulated: boolean
   /**
    * `new`: an ordinary start. `agreed`: the tabs have already agreed on which user data to train
