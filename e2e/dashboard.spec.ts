@@ -169,6 +169,7 @@ test('a finished run shows its accuracy, and one click trains a control of it, w
   await expect(page.locator('.outcome-accuracy strong')).toHaveText(
     `${(100 * Number(first?.accuracy?.averaged)).toFixed(1)} %`,
   )
+  await expect(page.locator('.outcome-accuracy')).toContainText('test accuracy on 250 images')
   await expect(
     page.getByRole('img', { name: /% of them right/ }),
     'five images of a class are too few',

@@ -13,6 +13,7 @@ import { formatRoughDuration, runTexts } from '../lab/run/texts.ts'
 import { type DurationEstimate, useDurationEstimate } from '../lab/run/use-estimate.ts'
 import { useWarmUp } from '../lab/run/warm-up.ts'
 import { useLab } from '../lab/store.ts'
+import { describeFinalTestSample } from '../record/data-sizes.ts'
 import { Algorithms } from './Algorithms.tsx'
 import { DataNotes } from './DataNotes.tsx'
 import { DescribedChoice } from './DescribedChoice.tsx'
@@ -81,16 +82,19 @@ function RunLengthChoice({ job, estimate }: { job: MainJobState; estimate: Durat
     const name = texts.lengths[length]
     const measuredRun = findMeasuredRun({ ...job.choice, length }, config.workers)
     const titleWithoutEstimate = pace === 'measuring' ? texts.timing(name) : name
+    const expectation =
+      measuredRun &&
+      texts.expected(
+        measuredRun.accuracy,
+        measuredRun.workers === config.workers ? null : measuredRun.workers,
+      )
     return {
       value: length,
       title: isPaceMeasured
         ? `${name}: ${formatRoughDuration(estimateSeconds(config, pace))}`
         : titleWithoutEstimate,
-      detail: measuredRun
-        ? texts.expected(
-            measuredRun.accuracy,
-            measuredRun.workers === config.workers ? null : measuredRun.workers,
-          )
+      detail: expectation
+        ? [expectation, describeFinalTestSample(config)].filter(Boolean).join(', ')
         : texts.unknownAccuracy,
     }
   })

@@ -77,6 +77,8 @@ const optionLabels: Record<string, string> = {
   classes: 'a fixed number of classes each',
   owners: 'by owner',
   'own-indices': 'your own indices',
+  // dirichletGroups
+  tens: 'tens, as published',
   // model
   'cnn-tiny': 'Tiny CNN',
   cnn: 'Small CNN',
@@ -129,7 +131,7 @@ const optionLabels: Record<string, string> = {
   step: 'step (×0.1 at 50 % and 75 %)',
   triangle: 'triangle: up, then down',
   linear: 'linear: down to zero',
-  // mirroring
+  // horizontalFlip
   random: 'at random',
   alternate: 'every second epoch',
   // attack
@@ -149,7 +151,7 @@ const optionLabels: Record<string, string> = {
   sgd: 'SGD',
   adam: 'Adam',
   adamw: 'AdamW',
-  // defence
+  // robustAggregation
   clipping: 'clip outliers',
   'trimmed-mean': 'trimmed mean',
   'multi-krum': 'multi-Krum',

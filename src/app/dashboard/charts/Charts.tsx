@@ -29,7 +29,7 @@ import { Shards } from '../shards/Shards.tsx'
 import { Swarm } from '../swarm/Swarm.tsx'
 import { getShownProgressUnit, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
-import { Conclusion, Outcome } from './Outcome.tsx'
+import { Conclusion, DataParts, Outcome } from './Outcome.tsx'
 import { RunLegend, useComparedRuns } from './RunLegend.tsx'
 import './charts.css'
 import { Stack } from '@mantine/core'
@@ -86,6 +86,7 @@ export function Charts({ only: onlyChartNames }: { only?: readonly string[] }) {
         <RunLegend {...comparedRuns} />
         <ChartBar workers={workerLines} />
         <Conclusion />
+        <DataParts />
       </Stack>
     )
   return (

@@ -15,6 +15,11 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { pickPartitionSettings, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { describeConclusion } from '../../record/conclusion.ts'
+import {
+  describeFinalTestSample,
+  describeTestSize,
+  describeTrainingPart,
+} from '../../record/data-sizes.ts'
 import { findLatestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { NextRuns } from './NextRuns.tsx'
@@ -43,13 +48,16 @@ export function Outcome() {
 function HeadlineAccuracy({ run: { config } }: { run: ShownRun }) {
   const { metrics } = useLiveMetrics(countEvaluations)
   const headline = chooseHeadline(config, findLatestResult(metrics))
+  const trainingPart = describeTrainingPart(config)
   return (
     <p className="outcome-accuracy">
       <strong className="number">{headline ? formatPercent(headline.accuracy) : '– %'}</strong>
       <span className="dim small">
-        test accuracy
+        test accuracy{headline?.testSize && ` on ${headline.testSize}`}
         <br />
         {headline ? `${headline.model}, ${formatStep(config, headline.step)}` : 'not measured yet'}
+        {trainingPart && <br />}
+        {trainingPart}
       </span>
     </p>
   )
@@ -61,12 +69,26 @@ function HeadlineAccuracy({ run: { config } }: { run: ShownRun }) {
  */
 function chooseHeadline(config: RunConfig, result: RunResult | null) {
   if (!result) return null
-  const { step, averagedStep, accuracy, personalizedAccuracy } = result
+  const { step, averagedStep, accuracy, personalizedAccuracy, tested } = result
+  const localTest = { step, testSize: describeTestSize(config, tested, 'local') }
   if (isPersonalized(config) && personalizedAccuracy)
-    return { model: 'personal models', accuracy: personalizedAccuracy.mean, step }
+    return { model: 'personal models', accuracy: personalizedAccuracy.mean, ...localTest }
   if (accuracy.averaged === null || findPartnerKind(config) === 'nobody')
-    return { model: 'local models', accuracy: accuracy.mean, step }
-  return { model: 'averaged model', accuracy: accuracy.averaged, step: averagedStep ?? step }
+    return { model: 'local models', accuracy: accuracy.mean, ...localTest }
+  return {
+    model: 'averaged model',
+    accuracy: accuracy.averaged,
+    step: averagedStep ?? step,
+    testSize: describeTestSize(config, tested, 'averaged'),
+  }
+}
+
+/** Says on which parts of CIFAR a finished run was trained and tested, for views without a headline. */
+export function DataParts() {
+  const config = useLab((state) => getShownOutcome(state) === 'finished' && state.run?.config)
+  if (!config) return null
+  const parts = [describeTrainingPart(config), describeFinalTestSample(config)].filter(Boolean)
+  return parts.length > 0 && <p className="dim small">This run was {parts.join(', and ')}.</p>
 }
 
 const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount

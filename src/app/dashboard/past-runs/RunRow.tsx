@@ -26,6 +26,7 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
+import { describeFinalTestSample, describeTrainingPart } from '../../record/data-sizes.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { MAX_COMPARED_RUNS } from '../../record/past-runs/earlier-runs.ts'
 import { openWithProgress } from '../../record/past-runs/opening.ts'
@@ -48,6 +49,8 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
     difference,
     headerTexts.runPhase[finalPhase].toLowerCase(),
     formatStepCount(config, results.steps),
+    describeTrainingPart(config),
+    finalPhase === 'finished' && describeFinalTestSample(config),
   ]
   if (simulated) facts.push(pageTexts.simulated)
   if (results.workersChanged || workers.some(({ lost }) => lost))
@@ -64,7 +67,7 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
       <th scope="row">
         <RunName key={name} run={run} />
         <div className="dim small run-facts">
-          {lineStyle && <RunLineSample lineStyle={lineStyle} />} {facts.join(' · ')}
+          {lineStyle && <RunLineSample lineStyle={lineStyle} />} {facts.filter(Boolean).join(' · ')}
         </div>
       </th>
       <td className="when">

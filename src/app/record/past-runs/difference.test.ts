@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolveConfig } from '../../../engine/index.ts'
-import { setRuleName } from '../../../library/index.ts'
+import { findMinimalDraft, setRuleName } from '../../../library/index.ts'
 import {
   describeChange,
   describeDifferences,
@@ -41,6 +41,24 @@ it('lists at most three differences', () => {
 it('says that nothing differs', () => {
   expect(difference({}, {})).toBe('same settings')
   expect(difference({ evaluateEvery: 5, testImages: 50 }, {})).toBe('same settings')
+})
+
+it('does not count the test sizes that follow from the length of a run on CIFAR', () => {
+  const [short, long] = [10, 2_000].map((steps) => parseRunConfig({ dataset: 'cifar10', steps }))
+  expect(long.interimTestImages).not.toBe(short.interimTestImages)
+  expect(describeDifferences(long, short)).toBe('Steps per worker 2000')
+  expect(findOnlyDifference(long, short)?.path).toBe('steps')
+  expect(difference({ dataset: 'cifar10', testImages: 500 }, { dataset: 'cifar10' })).toBe(
+    'same settings',
+  )
+})
+
+it('does not show the trainer of a past run as a setting', () => {
+  const config = parseRunConfig({})
+  const pastConfig = { ...config, earlierTrainer: true as const }
+  expect(describeDifferences(pastConfig, config)).toBe('same settings')
+  expect(listDifferingFields([pastConfig, config])).toEqual([])
+  expect(findMinimalDraft(pastConfig)).toEqual({})
 })
 
 it('lays the differing fields side by side, in the order of the form', () => {

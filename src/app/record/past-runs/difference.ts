@@ -41,6 +41,8 @@ const EVALUATION_PATHS = new Set([
   'evaluateBetweenRounds',
   'evaluateAveraged',
   'testImages',
+  'interimTestImages',
+  'ownModelTests',
 ])
 
 const RULE_PATH = 'algorithm.rule'
