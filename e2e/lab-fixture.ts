@@ -7,7 +7,7 @@ import {
 } from '../src/cli/tabs/pages.ts'
 import type { AutomationState, LabAutomation } from '../src/cluster/index.ts'
 import type { AutomationLink } from '../src/cluster/tab/automation.ts'
-import { CONFIG_VERSION, type MetricEvent, type RunConfigInput } from '../src/engine/index.ts'
+import type { MetricEvent, RunConfigInput } from '../src/engine/index.ts'
 
 /** A run that takes seconds, in which workers exchange after each step. */
 export const quickRun: RunConfigInput = {
@@ -23,13 +23,11 @@ export const quickRun: RunConfigInput = {
 
 /**
  * Together, these use every kernel of the backend int16. On the command line, they need
- * `--algorithm gt-muon`. Without a version, a page would train them with the Muon of version 1, and
- * the command line with today's.
+ * `--algorithm gt-muon`.
  */
 export const int16Runs = (['vit', 'resnet20-bn'] as const).map(
-  (model): RunConfigInput & { version: number } => ({
+  (model): RunConfigInput => ({
     ...quickRun,
-    version: CONFIG_VERSION,
     algorithm: { id: 'gt-muon' },
     model,
     backend: 'int16',

@@ -54,7 +54,7 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
       for (const config of untracked ? [iid, untracked] : [iid])
         expect(findOriginalRun({ id: 'control', config }, [original])).toBe(original)
       expect(full).toEqual(configOf({ ...choice, length: 'full' }, workers))
-      const ofDirichletDraw = ['alpha', 'drawVersion']
+      const ofDirichletDraw = ['alpha', 'dirichletGroups']
       expect(listDifferences(short, iid).filter((path) => !ofDirichletDraw.includes(path))).toEqual(
         ['partition'],
       )

@@ -82,9 +82,9 @@ it('a run is short or full, also after another model is chosen', () => {
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
   expect(linkTo(findMinimalDraft(onCifar({ model: 'vit' }))).search).toBe(
-    '?dataset=cifar10&model=vit&simulated=true&v=9',
+    '?dataset=cifar10&model=vit&simulated=true&v=11',
   )
-  for (const version of ['', '&v=3', '&v=5']) {
+  for (const version of ['&v=1', '&v=3', '&v=5']) {
     const { draft } = parseUrl(new URL(`https://lab.test/?dataset=cifar10&model=vit${version}`))
     expect(configOf(draft)).toMatchObject({
       learningRate: 0.01,
@@ -98,7 +98,7 @@ it('a link leaves the recipe out, and one of an earlier version keeps the plain 
 
 const someSettings = fc.record(
   {
-    version: fc.constantFrom(5, 6, 7),
+    version: fc.constantFrom(5, 6, 7, 10, 11),
     dataset: fc.constantFrom('cifar10', 'shapes10'),
     model: fc.constantFrom('vit', 'resnet20-bn', 'fast-gn', 'cnn'),
     algorithm: fc.constantFrom('d-sum', 'd-psgd', 'gt-muon').map((id) => ({ id })),
@@ -149,15 +149,4 @@ it('a named recipe is a full run, and a tenth of it a short one', () => {
   const short = setRunLength(full, 'short')
   expect([full, short].map(findRunLength)).toEqual(['full', 'short'])
   expect(resolveDraftConfig(short).epochs).toBe(resolveDraftConfig(full).epochs / 10)
-})
-
-it('a link says that it counts as version 1, and what it ignores stays ignored', () => {
-  const { draft, notes } = parseUrl(
-    new URL('https://lab.test/?model=resnet20-bn&algorithm=gt-dsum&valueBits=2'),
-  )
-  expect(notes).toEqual([
-    expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=10/),
-    expect.stringMatching(/^valueBits 2 has no effect/),
-  ])
-  expect(configOf(draft)).toMatchObject({ compressUpdates: false, valueBits: 32 })
 })

@@ -89,7 +89,6 @@ describe('the page opens what releases have stored', () => {
       epochs: 2,
       model: 'cnn-tiny',
       algorithm: { id: 'cser', nesterov: true },
-      evaluateBetweenRounds: false,
     }
     expect(checkDraft(draft).config).toMatchObject(expected)
   })
