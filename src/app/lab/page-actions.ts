@@ -20,6 +20,7 @@ import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { StoredRun } from '../record/past-runs/stored-run.ts'
 import type { ScreenName } from './page-state.ts'
+import { getRunTabs } from './run/run-tabs.ts'
 import { addToLog, isUserDataScreen, useLab } from './store.ts'
 
 const setPageState = useLab.setState
@@ -49,7 +50,14 @@ export const dismissUrlProblems = (): void => setPageState({ urlProblems: [] })
 
 export const setDraft = (draft: Draft): void => setPageState({ draft, settingsNotes: [] })
 export const showDashboardWithDraft = (draft: Draft, settingsNotes: string[]): void =>
-  setPageState({ draft, settingsNotes, lesson: null, screen: 'dashboard', view: 'charts' })
+  setPageState({
+    draft,
+    settingsNotes,
+    runTabs: null,
+    lesson: null,
+    screen: 'dashboard',
+    view: 'charts',
+  })
 export const setField = (path: string, value: string | boolean): void =>
   setDraft(setDraftField(useLab.getState().draft, path, value))
 /**
@@ -77,6 +85,7 @@ export function copySettingsToForm({
       ? findMinimalDraft(config)
       : removeDraftFields(findMinimalDraft(resetMeasuredBatchSizes(config)), 'workers'),
     simulated,
+    runTabs: getRunTabs(config, simulated),
     settingsNotes: [],
   })
 }

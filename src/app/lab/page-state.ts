@@ -37,6 +37,16 @@ export interface Screens {
 
 export type ScreenName = keyof Screens
 
+/** The number of tabs of a run, which links name so that they repeat it. */
+export interface RunTabs {
+  count: number
+  /**
+   * True for a link that was opened: Start waits for exactly this many tabs. False for the page's
+   * own last run, after which the user may add or close tabs and train again.
+   */
+  isRequired: boolean
+}
+
 /**
  * Everything that the screen shows. Components read it, and change it only through actions:
  * `page-actions.ts` and `actions.ts`.
@@ -69,6 +79,8 @@ export interface PageState {
   runIdAtLastEdit: string | null
   /** whether the Start button trains simulated workers in this tab instead of the room's tabs */
   simulated: boolean
+  /** null unless the form's settings are those of a run in tabs */
+  runTabs: RunTabs | null
   /** number of cores that this tab may compute on */
   cores: number
   /** number of cores that this tab's run computes on; null before the first run */

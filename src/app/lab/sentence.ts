@@ -27,10 +27,11 @@ import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
 import { pastRunTexts } from './past-runs/texts.ts'
 import { checkRunDraft, countSimulatedWorkers, countTabWorkers } from './run/check-run.ts'
+import { explainTabMismatch } from './run/run-tabs.ts'
 import type { LabState } from './store.ts'
 
 type ShownLab = Pick<LabState, 'room' | 'run' | 'metrics' | 'draft' | 'simulated'> &
-  Partial<Pick<LabState, 'replay' | 'lesson'>>
+  Partial<Pick<LabState, 'replay' | 'lesson' | 'runTabs'>>
 
 /**
  * Tells the user what is happening now and what to try next, in a sentence or two. During a lesson,
@@ -44,6 +45,7 @@ export function describeSituation({
   draft,
   simulated,
   lesson = null,
+  runTabs = null,
 }: ShownLab): string {
   if (replay?.isExample)
     return `${pastRunTexts.example.sentence} ${describeSituation({ room, run: null, metrics, draft, simulated })}`
@@ -58,6 +60,8 @@ export function describeSituation({
       ? 'This tab has not found its room yet and keeps trying. Meanwhile, you can train simulated workers: choose “Simulated here”.'
       : 'Looking for other tabs in this room…'
   if (!isActive(run)) {
+    if (explainTabMismatch({ room, run, simulated, lesson, runTabs }))
+      return 'Start waits until the room has as many tabs as this link’s run.'
     const { issues } = checkRunDraft(draft, countTabWorkers({ room, simulated }))
     const invalidFields = Object.keys(issues)
     if (!simulated && invalidFields.length === 1 && invalidFields[0] === 'workers')

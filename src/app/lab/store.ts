@@ -90,6 +90,7 @@ const createInitialState = (): LabState => ({
   baseAlgorithm: null,
   runIdAtLastEdit: null,
   simulated: false,
+  runTabs: null,
   cores: 0,
   coresInUse: null,
   signaling: { serverHost: null, address: undefined },

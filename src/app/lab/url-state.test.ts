@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { algorithms, resolveConfig, topologyNames } from '../../engine/index.ts'
+import { algorithms, resolveConfig, resolveStored, topologyNames } from '../../engine/index.ts'
 import { datasetNames } from '../../engine/settings/fields/data.ts'
 import { checkDraft } from '../../library/index.ts'
 import { parseUrl, separateInvalidFields, writeUrl } from './url-state.ts'
@@ -8,7 +8,7 @@ import { parseUrl, separateInvalidFields, writeUrl } from './url-state.ts'
 const base = new URL('http://localhost:8080/')
 
 describe('parseUrl', () => {
-  it('reads standard names like stored ones, and says if noise would not be added', () => {
+  it('reads short names like paths, and says if noise would not be added', () => {
     const read = (query: string) => parseUrl(new URL(`?v=6&${query}`, base))
     const standard = read(
       'algorithm=fedavg&localSteps=3&secureAggregation=true&privacy=dp&noiseMultiplier=2&featureSkew=blur',
@@ -32,10 +32,7 @@ describe('parseUrl', () => {
         const state = parseUrl(link)
         const passedOn = parseUrl(writeUrl(base, state))
         for (const workers of [4, 10, 20]) {
-          const { config } = resolveConfig(
-            { recipe: 'cifar10-resnet20', epochs, workers },
-            { version },
-          )
+          const { config } = resolveStored({ version, recipe: 'cifar10-resnet20', epochs, workers })
           for (const { draft } of [state, passedOn])
             expect(checkDraft({ ...draft, workers: String(workers) }).config).toEqual(config)
         }
@@ -66,6 +63,7 @@ describe('parseUrl', () => {
       notes: [],
       draft: {},
       simulated: false,
+      tabCount: null,
       lesson: null,
       room: 'lobby',
       secret: '',
@@ -76,7 +74,7 @@ describe('parseUrl', () => {
   it('reads configuration, room and secret', () => {
     const state = parseUrl(
       new URL(
-        'https://lab.example/?v=2&dataset=cifar10&algorithm.id=d-psgd&augment=false&peer=peers.example:9000/p#room=class-7&secret=s3cret',
+        'https://lab.example/?v=11&dataset=cifar10&algorithm.id=d-psgd&augment=false&peer=peers.example:9000/p#room=class-7&secret=s3cret',
       ),
     )
     expect(state.draft).toEqual({ dataset: 'cifar10', 'algorithm.id': 'd-psgd', augment: false })
@@ -124,7 +122,7 @@ describe('parseUrl', () => {
 
   it('leaves out what is wrong and says so', () => {
     const { draft, problems, room } = parseUrl(
-      new URL('?v=2&alpha=-3&steps=50&nonsense=1&workers=9&augment=maybe#room=%3Cb%3E', base),
+      new URL('?v=2&alpha=-3&steps=50&nonsense=1&workers=0&augment=maybe#room=%3Cb%3E', base),
     )
     expect(draft).toEqual({ steps: '50' })
     expect(room).toBe('lobby')
@@ -142,11 +140,10 @@ describe('parseUrl', () => {
       draft: { steps: '50' },
       problems: [],
     })
-    for (const old of ['?steps=50', '?steps=50&v=1'])
-      expect(parseUrl(new URL(old, base))).toMatchObject({
-        draft: { steps: '50', evaluateBetweenRounds: false },
-        problems: [],
-      })
+    expect(parseUrl(new URL('?steps=50&v=1', base))).toMatchObject({
+      draft: { steps: '50', evaluateBetweenRounds: false },
+      problems: [],
+    })
     const { draft, problems } = parseUrl(new URL('?steps=50&v=99', base))
     expect(draft).toEqual({ steps: '50' })
     expect(problems).toEqual([
@@ -155,6 +152,36 @@ describe('parseUrl', () => {
         message: expect.stringContaining('Update it to open what a newer one has written'),
       },
     ])
+  })
+
+  it('gives a link without a version today’s run', () => {
+    const { draft, notes } = parseUrl(new URL('?dataset=cifar10&algorithm=gt-dsum', base))
+    const { config } = resolveConfig({ dataset: 'cifar10', algorithm: 'gt-dsum' })
+    expect(checkDraft(draft).config).toEqual(config)
+    expect(notes).toEqual([])
+  })
+
+  it.each([
+    ['v=10&dataset=cifar10', { trainImages: 10_000, testImages: 500 }],
+    ['v=10&dataset=cifar10&model=resnet20-gn', { trainImages: 50_000, testImages: 1_000 }],
+    ['v=10&recipe=cifar10-vit&epochs=0.4', { trainImages: 50_000, testImages: 10_000 }],
+    ['v=10&shift=blur&testViews=2', { featureSkew: 'blur', testTimeAugmentation: 2 }],
+    ['v=8&workers=11', { workers: 11, dirichletGroups: 'tens' }],
+    ['v=2&algorithm.id=gt-dsum', { algorithm: { momentumChanges: 'each-step' } }],
+  ])('keeps the meaning of %s, also when the link is passed on', (query, expected) => {
+    const state = parseUrl(new URL(`?${query}`, base))
+    const passedOn = writeUrl(base, state)
+    expect(passedOn.searchParams.get('v')).toBe('11')
+    for (const { draft, problems } of [state, parseUrl(passedOn)]) {
+      expect(problems).toEqual([])
+      expect(checkDraft(draft).config).toMatchObject(expected)
+    }
+  })
+
+  it('refuses an old name in a link of today’s version, and gives the standard one', () => {
+    const { draft, problems } = parseUrl(new URL('?shift=blur&steps=50&v=11', base))
+    expect(draft).toEqual({ steps: '50' })
+    expect(problems).toEqual([{ field: 'shift', message: 'has been renamed; write featureSkew' }])
   })
 
   it('suggests the correct name for a misspelled one', () => {
@@ -176,15 +203,22 @@ describe('parseUrl', () => {
     ])
   })
 
-  it('takes a number of workers only for simulated ones', () => {
+  it('reads the number of workers as that of tabs, unless they are simulated', () => {
     expect(parseUrl(new URL('?simulated=true&workers=8', base))).toMatchObject({
       simulated: true,
+      tabCount: null,
       draft: { workers: '8' },
       problems: [],
     })
-    expect(parseUrl(new URL('?workers=8', base)).problems[0].message).toMatch(/simulated=true/)
-    const { simulated, draft, problems } = parseUrl(new URL('?v=2&simulated=yes&workers=99', base))
-    expect({ simulated, draft }).toEqual({ simulated: false, draft: {} })
+    expect(parseUrl(new URL('?workers=8', base))).toMatchObject({
+      simulated: false,
+      tabCount: 8,
+      draft: { workers: '8' },
+      problems: [],
+    })
+    const { problems, ...state } = parseUrl(new URL('?simulated=yes&workers=many', base))
+    expect(state).toMatchObject({ simulated: false, tabCount: null })
+    expect(state.draft).toEqual({})
     expect(problems.map(({ field }) => field)).toEqual(['simulated', 'workers'])
   })
 
@@ -195,7 +229,8 @@ describe('parseUrl', () => {
   })
 
   it('stops at the twentieth mistake: an address may have hundreds of thousands', () => {
-    const { problems } = parseUrl(new URL(`?${'lernrate=1&'.repeat(150_000)}`, base))
+    const mistakes = Array.from({ length: 150_000 }, (_, i) => `lernrate${i}=1`)
+    const { problems } = parseUrl(new URL(`?${mistakes.join('&')}`, base))
     expect(problems).toHaveLength(20)
   })
 
@@ -260,15 +295,16 @@ describe('writeUrl', () => {
       secret: '',
     }
     expect(writeUrl(new URL('?peer=a:1/p&alpha=9', base), state).href).toBe(
-      `http://localhost:8080/?topology=star&v=3&peer=a%3A1%2Fp`,
+      `http://localhost:8080/?topology=star&v=11&peer=a%3A1%2Fp`,
     )
     const connected = new URL('?ice=stun:a&secure=true&ice=stun:b', base)
     expect(writeUrl(connected, state).search).toBe(
-      `?topology=star&v=3&secure=true&ice=stun%3Aa&ice=stun%3Ab`,
+      `?topology=star&v=11&secure=true&ice=stun%3Aa&ice=stun%3Ab`,
     )
     expect(writeUrl(base, { ...state, simulated: true }).search).toBe(
-      `?topology=star&workers=7&simulated=true&v=3`,
+      `?topology=star&workers=7&simulated=true&v=11`,
     )
+    expect(writeUrl(base, { ...state, tabCount: 3 }).search).toBe('?topology=star&workers=3&v=11')
   })
 
   it('is read back as it was written', { tags: 'long' }, () => {

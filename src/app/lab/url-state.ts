@@ -51,6 +51,8 @@ export interface UrlState {
   draft: Draft
   /** `simulated=true`: Start trains simulated workers in the tab itself */
   simulated: boolean
+  /** `workers=3` without `simulated=true`: the run has this many tabs. A lesson takes any number */
+  tabCount: number | null
   /** `lesson=...&step=2`, or a lesson in the fragment; null outside of lessons */
   lesson: LessonPosition | null
   room: string
@@ -79,11 +81,6 @@ const NON_SETTING_PARAMETERS = new Set<string>([
   'room',
   'embed',
 ])
-/**
- * Fields that only simulated runs take from an address. In the room, the number of workers is the
- * number of tabs.
- */
-const SIMULATED_ONLY_FIELDS = new Set(['workers'])
 
 /**
  * Reads an address, which anybody may have written or damaged. Never throws; `problems` says what
@@ -101,16 +98,19 @@ export function parseUrl(link: URL): UrlState {
   const simulatedText =
     url.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false)
   const simulated = parseSwitch('simulated', simulatedText, problems) ?? false
-  const { draft: linkDraft, notes } = readSettings(url.searchParams, simulated, problems)
+  const { draft: linkDraft, notes } = readSettings(url.searchParams, problems)
   // A link to a lesson has no settings until somebody changes the form. Then the address contains
   // all choices.
   const draft =
     lesson && Object.keys(linkDraft).length === 0 ? listTrialDrafts(lesson)[0] : linkDraft
-  return { draft, simulated, lesson, ...readRoomFromFragment(fragment, problems), problems, notes }
+  const namesTabs = 'workers' in draft && !simulated && !lesson
+  const tabCount = namesTabs ? resolveDraftConfig(draft).workers : null
+  const room = readRoomFromFragment(fragment, problems)
+  return { draft, simulated, tabCount, lesson, ...room, problems, notes }
 }
 
 /** Returns the settings of a query as a valid draft, migrated from the link's version. */
-function readSettings(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]) {
+function readSettings(query: URLSearchParams, problems: ConfigIssue[]) {
   const texts = Object.fromEntries(
     [...query]
       .filter(([name]) => !NON_SETTING_PARAMETERS.has(name))
@@ -122,7 +122,7 @@ function readSettings(query: URLSearchParams, simulated: boolean, problems: Conf
   let namedFields: Draft = {}
   const parseValues = (renamedTexts: SettingValues) => {
     const renamedQuery = new URLSearchParams(renamedTexts as Record<string, string>)
-    namedFields = parseDraft(renamedQuery, simulated, problems)
+    namedFields = parseDraft(renamedQuery, problems)
     return parseDraftChoices(namedFields)
   }
   try {
@@ -138,7 +138,7 @@ function readSettings(query: URLSearchParams, simulated: boolean, problems: Conf
   }
 }
 
-function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
+function parseDraft(query: URLSearchParams, problems: ConfigIssue[]): Draft {
   const knownNames = [
     ...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...NON_SETTING_PARAMETERS]),
   ]
@@ -153,11 +153,6 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
         message:
           explainOldName(path, toSettingName) ??
           `not a field of a run; left out${didYouMean(path, knownNames)}`,
-      })
-    else if (SIMULATED_ONLY_FIELDS.has(path) && !simulated)
-      problems.push({
-        field: path,
-        message: 'the tabs of the room are the workers; allowed only with simulated=true',
       })
     else if (kind === 'names' && text.length > MAX_CLASS_NAMES_LENGTH)
       problems.push({
@@ -237,13 +232,14 @@ export function separateInvalidFields(draft: Draft): { validFields: Draft; inval
  */
 export function writeUrl(
   base: URL,
-  state: Pick<UrlState, 'draft' | 'simulated' | 'lesson' | 'room' | 'secret'>,
+  state: Pick<UrlState, 'draft' | 'simulated' | 'lesson' | 'room' | 'secret'> &
+    Partial<Pick<UrlState, 'tabCount'>>,
 ): URL {
   const url = new URL(base)
   const fragment = new URLSearchParams()
   url.search = ''
   if (state.lesson) writeLessonPosition(state.lesson, url.searchParams, fragment)
-  const { draft, simulated, lesson } = state
+  const { draft, simulated, lesson, tabCount } = state
   // The field `table` describes the user's tabular data. It is left out because it reveals
   // something about the rows, and is computed anew for each run.
   const paths = [recipeField, ...listActiveFields(draft, draft.recipe ? ['valueBits'] : [])]
@@ -255,9 +251,11 @@ export function writeUrl(
     path === 'layers' && isImported(resolveDraftConfig(draft))
       ? stripGraphSteps(String(draft.layers))
       : draft[path]
+  // The draft's `workers` is only for simulations.
   const settings = paths
-    .filter((path) => simulated || !SIMULATED_ONLY_FIELDS.has(path))
+    .filter((path) => simulated || path !== 'workers')
     .map((path) => [path, getLinkValue(path)] as const)
+  if (tabCount && !simulated && !lesson) settings.push(['workers', String(tabCount)])
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
   if (settings.length > 0) url.searchParams.set(VERSION_PARAMETER, String(CONFIG_VERSION))

@@ -3,12 +3,14 @@
  * and the screen.
  */
 
-import type { Draft } from '../../library/index.ts'
+import { filterValues } from '../../engine/index.ts'
+import { type Draft, fieldByPath } from '../../library/index.ts'
 import { repairLink } from '../../p2p/index.ts'
 import type { LessonPosition } from '../lab/lessons/schema.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
-import type { ScreenName } from '../lab/page-state.ts'
+import type { RunTabs, ScreenName } from '../lab/page-state.ts'
 import { resolveRoom } from '../lab/room/home.ts'
+import { setDraftWorkers } from '../lab/run/check-run.ts'
 import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { type LabState, useLab } from '../lab/store.ts'
 import { parseUrl, separateInvalidFields, type UrlState, writeUrl } from '../lab/url-state.ts'
@@ -23,7 +25,7 @@ const WRITE_DEBOUNCE_MS = 300
  */
 const MERGE_CHANGES_MS = 3_000
 
-type Settings = Pick<LabState, 'draft' | 'simulated' | 'lesson' | 'screen'>
+type Settings = Pick<LabState, 'draft' | 'simulated' | 'runTabs' | 'lesson' | 'screen'>
 
 /**
  * What is stored with a history entry, because the URL leaves it out. Entries outlive the page, so
@@ -35,14 +37,25 @@ interface HistoryEntryState {
   screen?: ScreenName
   /** the form had its initial settings, which the user has not chosen */
   greets?: boolean
+  /** the URL's number of tabs is that of this page's own run, so a reload does not wait for them */
+  hasOwnTabCount?: boolean
 }
 
 /**
  * Returns the invalid values that were in the form before the page was reloaded, so that they can
- * be put back for the user to correct.
+ * be put back for the user to correct. An entry may be from a release with other fields, and a value
+ * without a field could not be corrected.
  */
 export const readInvalidFields = (): Draft =>
-  (history.state as HistoryEntryState | null)?.typed ?? {}
+  filterValues((history.state as HistoryEntryState | null)?.typed ?? {}, (path) =>
+    fieldByPath.has(path),
+  )
+
+/** @param tabCount the number of tabs in the page's URL */
+export function readRunTabs(tabCount: number | null): RunTabs | null {
+  const isRequired = !(history.state as HistoryEntryState | null)?.hasOwnTabCount
+  return tabCount === null ? null : { count: tabCount, isRequired }
+}
 
 /**
  * Writes changes of the store to the URL. The browser's Back button undoes the last change of the
@@ -60,10 +73,11 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
   let lastUrl = location.href
   let lastChange = { changedFields: '', atMs: 0 }
   const unsubscribe = useLab.subscribe(
-    ({ draft, simulated, lesson, screen, paper }, previousState) => {
+    ({ draft, simulated, runTabs, lesson, screen, paper }, previousState) => {
       if (
         draft === previousState.draft &&
         simulated === previousState.simulated &&
+        runTabs === previousState.runTabs &&
         lesson === previousState.lesson &&
         screen === previousState.screen
       )
@@ -76,8 +90,12 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
         flushPendingWrite()
       clearTimeout(timer)
       pendingWrite = () => {
-        const settings = { draft, simulated, lesson, screen }
-        const { validFields, invalidFields } = separateInvalidFields(draft)
+        const settings = { draft, simulated, runTabs, lesson, screen }
+        const tabCount = runTabs && !simulated ? runTabs.count : null
+        // Some values, such as a batch size for each worker, are valid for only one number of tabs.
+        const { validFields, invalidFields } = separateInvalidFields(
+          setDraftWorkers(draft, tabCount),
+        )
         // Settings that the user has not chosen stay out of the URL, so that opening the URL in
         // another tab just adds a worker to the room.
         const hasInitialSettings = isInitialDraft(draft) && simulated
@@ -87,13 +105,14 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
         const currentUrl = new URL(location.href)
         const hasForm = screen !== 'front' && screen !== 'papers'
         const urlWithSettings = hasForm
-          ? writeUrl(currentUrl, { ...settings, ...userChoices, room, secret })
+          ? writeUrl(currentUrl, { ...settings, ...userChoices, tabCount, room, secret })
           : currentUrl
         const url = setUrlPaper(urlWithSettings, screen === 'papers' ? paper : null)
         const state: HistoryEntryState = {
           typed: invalidFields,
           screen,
           greets: hasInitialSettings,
+          hasOwnTabCount: runTabs?.isRequired === false,
         }
         const changedFields = joinChangedFieldNames(writtenSettings, settings)
         const continuesLastChange =
@@ -122,7 +141,7 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
   const restoreFromHistory = () => {
     pendingWrite = null
     const address = new URL(location.href)
-    const { draft, simulated, lesson, ...requestedRoom } = parseUrl(address)
+    const { draft, simulated, tabCount, lesson, ...requestedRoom } = parseUrl(address)
     const { room: currentRoom, signaling } = useLab.getState()
     const entryRoom = resolveRoom(repairLink(address), requestedRoom, signaling.serverHost === null)
     // Another room needs a reload, which the browser does not do by itself if only the fragment has
@@ -139,7 +158,13 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
       isSameAddress && (screen !== writtenSettings.screen || screen === 'papers')
     writtenSettings = onlyScreenDiffers
       ? { ...writtenSettings, screen }
-      : { draft: { ...draft, ...readInvalidFields() }, simulated, lesson, screen }
+      : {
+          draft: { ...draft, ...readInvalidFields() },
+          simulated,
+          runTabs: readRunTabs(tabCount),
+          lesson,
+          screen,
+        }
     lastChange = { changedFields: '', atMs: 0 }
     lastUrl = location.href
     if (lesson && !onlyScreenDiffers) enterStep(lesson)

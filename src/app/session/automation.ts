@@ -22,6 +22,7 @@ import { continueAsHost } from '../lab/past-runs/continue-in-tabs.ts'
 import { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRunDraft, countTabWorkers } from '../lab/run/check-run.ts'
+import { explainTabMismatch } from '../lab/run/run-tabs.ts'
 import { useLab } from '../lab/store.ts'
 import { toRunEnd } from '../record/past-runs/stored-run.ts'
 import { shouldScriptSimulate } from './first-visit.ts'
@@ -48,6 +49,8 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
     state: () => getAutomationState(backendsByTab),
     async start(config, { simulated = shouldScriptSimulate(useLab.getState()) } = {}) {
       const { draft, room } = useLab.getState()
+      const tabMismatch = !config && explainTabMismatch({ ...useLab.getState(), simulated })
+      if (tabMismatch) throw new Error(tabMismatch)
       const workerCount = countTabWorkers({ room, simulated })
       const formResult = checkRunDraft(draft, workerCount)
       const scriptResult = config && resolveScriptSettings(config, workerCount)

@@ -49,7 +49,7 @@ import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
 import { syncClassLesson } from '../lessons/follow-class.ts'
-import { addRoomToUrl, readInvalidFields, syncUrlWithStore } from './address.ts'
+import { addRoomToUrl, readInvalidFields, readRunTabs, syncUrlWithStore } from './address.ts'
 import { logPageEvents } from './event-log.ts'
 import { showInitialScreen } from './first-visit.ts'
 import { syncPageTitle } from './page-title.ts'
@@ -173,7 +173,7 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
 async function resolveRoomOptions(address: URL) {
   const settings = await loadSettings(address)
   const { server, own: isOwnServer, iceServers, problems } = resolveConnection(address, settings)
-  const { draft, simulated, lesson, ...urlState } = parseUrl(address)
+  const { draft, simulated, tabCount, lesson, ...urlState } = parseUrl(address)
   const { room: name, secret, isHome } = resolveRoom(address, urlState, isOwnServer)
   const roomIdentity = { name, secret, isHome }
   // The browser's default room (its home) stays out of the URL, so that sharing the URL does not
@@ -190,6 +190,7 @@ async function resolveRoomOptions(address: URL) {
   useLab.setState({
     draft: { ...draft, ...readInvalidFields() },
     simulated: simulated || !hasWebRtc,
+    runTabs: readRunTabs(tabCount),
     signaling,
     urlProblems: [...urlState.problems, ...problems],
     settingsNotes: urlState.notes,

@@ -13,6 +13,7 @@ import { pageTexts } from '../base/texts/page.ts'
 import { ThemeProvider } from '../base/widgets/ThemeProvider.tsx'
 import { ReachDialog } from '../dashboard/room/ReachDialog.tsx'
 import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
+import { RequiredTabsBar } from '../dashboard/run/RequiredTabsBar.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
 import type { LabActions } from '../lab/action-types.ts'
 import { ActionsProvider } from '../lab/actions-context.ts'
@@ -83,6 +84,7 @@ function Screen({ actions }: { actions: LabActions }) {
       <DashboardPart name={pageTexts.failedPart.header}>
         <Header />
         {screen !== 'front' && <Slot name="belowHeader" />}
+        {(isDashboard || screen === 'front') && <RequiredTabsBar />}
       </DashboardPart>
       {screen === 'front' && (
         <DashboardPart name={headerTexts.brand} recovery={dashboardRecovery}>

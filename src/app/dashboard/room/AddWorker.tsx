@@ -7,6 +7,7 @@ import { Box, Button, Group, Stack } from '@mantine/core'
 import { setSimulated } from '../../lab/page-actions.ts'
 import { toRoomAddressUnlessHome } from '../../lab/room/home.ts'
 import { isInitialDraft } from '../../lab/run/first-settings.ts'
+import { findRequiredTabCount } from '../../lab/run/run-tabs.ts'
 import './add-worker.css'
 import { FolderPlusIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
 import { memo, useId, useMemo, useState } from 'react'
@@ -16,7 +17,7 @@ import { createInvitation, type Invitation } from '../../lab/room/invitation.ts'
 import { hasWebRtc } from '../../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
-import { writeUrl } from '../../lab/url-state.ts'
+import { type UrlState, writeUrl } from '../../lab/url-state.ts'
 import { WindowButton } from './WindowButton.tsx'
 
 /**
@@ -28,35 +29,22 @@ export const AddWorker = memo(function AddWorker({
 }: {
   invitesToRoom?: boolean
 }) {
-  const roomLink = useRoomLink({ simulated: false })
+  const roomLink = useWorkerLink()
   const isSimulated = useLab(shouldLinkToSimulation) && !invitesToRoom
-  const linkToCopy = useRoomLink({ simulated: isSimulated })
+  const tabCount = useLab(({ runTabs }) => (runTabs && !invitesToRoom ? runTabs.count : null))
+  const linkToCopy = useRoomLink({ simulated: isSimulated, tabCount })
   const address = useLab((state) => state.signaling.address)
   const signalingHost = useLab((state) => state.signaling.serverHost)
   const [showsDevices, setShowsDevices] = useState(false)
   const devicePanelId = useId()
   const title = invitesToRoom ? swarmTexts.add.invite : swarmTexts.add.title
-  const openWorker = (windowFeatures: string) => {
-    // The new tab joins the room's runs, so this tab must not simulate the next one.
-    setSimulated(false)
-    window.open(roomLink, '_blank', windowFeatures)
-  }
   return (
     <section className="add-worker" aria-label={title}>
       <Group gap={6}>
         <Box component="h3" mr={6}>
           {title}
         </Box>
-        {hasWebRtc && (
-          <Button
-            variant="light"
-            leftSection={<FolderPlusIcon />}
-            onClick={() => openWorker('noopener')}
-          >
-            {swarmTexts.add.tab}
-          </Button>
-        )}
-        {hasWebRtc && <WindowButton open={openWorker} />}
+        {hasWebRtc && <OpenTabButtons />}
         {hasWebRtc && (
           <Button
             variant="default"
@@ -89,6 +77,36 @@ export const AddWorker = memo(function AddWorker({
   )
 })
 
+/** The buttons that open one more worker in this browser, as a tab or as a window. */
+export function OpenTabButtons() {
+  const roomLink = useWorkerLink()
+  const openWorker = (windowFeatures: string) => {
+    // The new tab joins the room's runs, so this tab must not simulate the next one.
+    setSimulated(false)
+    window.open(roomLink, '_blank', windowFeatures)
+  }
+  return (
+    <>
+      <Button
+        variant="light"
+        leftSection={<FolderPlusIcon />}
+        onClick={() => openWorker('noopener')}
+      >
+        {swarmTexts.add.tab}
+      </Button>
+      <WindowButton open={openWorker} />
+    </>
+  )
+}
+
+/**
+ * Returns the link for one more worker. It names a number of tabs only if this tab waits for them,
+ * because otherwise the new worker is meant to change that number.
+ */
+function useWorkerLink(): string {
+  return useRoomLink({ simulated: false, tabCount: useLab(findRequiredTabCount) })
+}
+
 /**
  * Returns whether the copied link should open a simulated run. For a new user who has neither run
  * nor changed anything, it invites others to the room instead.
@@ -100,14 +118,19 @@ const shouldLinkToSimulation = ({ simulated, draft, run }: LabState) =>
  * Returns a link with the form's settings: either into this room, or to a simulated run that needs
  * no other tab.
  */
-function useRoomLink({ simulated }: { simulated: boolean }): string {
+function useRoomLink({ simulated, tabCount }: Pick<UrlState, 'simulated' | 'tabCount'>): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
   const roomParameters = simulated
     ? toRoomAddressUnlessHome(room)
     : { room: room.name, secret: room.secret }
-  return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...roomParameters })
-    .href
+  return writeUrl(new URL(location.href), {
+    draft,
+    simulated,
+    tabCount,
+    lesson: null,
+    ...roomParameters,
+  }).href
 }
 
 /** A QR code and an address for other devices, or the reason why they cannot reach this room. */

@@ -13,6 +13,7 @@ import { formatStepCount } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
+import { explainTabMismatch } from '../../lab/run/run-tabs.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { summarizeNextRun } from '../../lab/sentence.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
@@ -23,7 +24,9 @@ export function RunProgress() {
   const { metrics } = useLiveMetrics()
   const silentSeconds = useStaleSeconds()
   const evaluatingSeconds = useLab(countFinalEvaluationSeconds)
-  const nextRunSummary = useLab(summarizeNextRun)
+  const nextRunSummary = useLab((state) =>
+    explainTabMismatch(state) ? null : summarizeNextRun(state),
+  )
   const clientReports = useInsight(({ runId, clients: clientReports }) =>
     runId === run?.id ? clientReports : NO_CLIENT_REPORTS,
   )

@@ -5,6 +5,7 @@ import { headerTexts } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { checkRunDraft, countTabWorkers } from '../../lab/run/check-run.ts'
+import { explainTabMismatch } from '../../lab/run/run-tabs.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 
 interface StartControl {
@@ -21,6 +22,7 @@ export function useStartControl(): StartControl {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
   const denialReason = useLab(explainWhyNotPermitted)
+  const tabMismatch = useLab(explainTabMismatch)
   const formValues = useLab(({ draft }) => draft)
   const simulated = useLab((state) => state.simulated)
   const workerCount = useLab(countTabWorkers)
@@ -30,6 +32,7 @@ export function useStartControl(): StartControl {
   )
 
   if (denialReason) return { hasPermission: false, start: null, hint: denialReason }
+  if (tabMismatch) return { hasPermission: true, start: null, hint: tabMismatch }
   if (!config) return { hasPermission: true, start: null, hint: headerTexts.controls.invalidHint }
   // If the host refuses, the action has already shown its reason.
   const start = () =>

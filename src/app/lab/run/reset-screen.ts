@@ -21,7 +21,7 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
   leaveReplay()
   coordinator.forgetEndedRun()
   simulation.forget()
-  useLab.setState({ urlProblems: [], settingsNotes: [], earlierRuns: [] })
+  useLab.setState({ urlProblems: [], settingsNotes: [], earlierRuns: [], runTabs: null })
   const { lesson } = useLab.getState()
   if (lesson) enterStep(lesson)
   else restoreDefaults()
@@ -32,12 +32,12 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
  * Returns a function that brings back the current settings, and the current results as a recording.
  */
 function rememberScreen(): () => void {
-  const { draft, simulated, urlProblems, earlierRuns, view, xAxis } = useLab.getState()
+  const { draft, simulated, runTabs, urlProblems, earlierRuns, view, xAxis } = useLab.getState()
   const results = captureResults()
   return () => {
     if (results && !isActive(useLab.getState().run))
       openReplay(results.run, results.metrics, results.insight)
-    useLab.setState({ draft, simulated, urlProblems, earlierRuns, view, xAxis })
+    useLab.setState({ draft, simulated, runTabs, urlProblems, earlierRuns, view, xAxis })
   }
 }
 

@@ -38,6 +38,7 @@ import { addToLog, listExtraScreens, useLab } from '../store.ts'
 import { checkRunDraft, setDraftWorkers } from './check-run.ts'
 import { drawInNextFrame } from './live-metrics.ts'
 import { isRaceConfig } from './race.ts'
+import { getRunTabs } from './run-tabs.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
 /**
@@ -193,6 +194,7 @@ function copyRunToForm({ config, simulation }: ShownRun): string[] {
   const requestedConfig = simulated ? config : resetMeasuredBatchSizes(config)
   useLab.setState({
     simulated,
+    runTabs: getRunTabs(config, simulated),
     draft: matchesForm
       ? draft
       : { ...removeDraftFields(findMinimalDraft(requestedConfig), 'workers'), ...workersField },

@@ -5,6 +5,8 @@
 import type { Nouns, SettingOrigin } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
+const formatTabCount = (count: number) => `${count} ${count === 1 ? 'tab' : 'tabs'}`
+
 export const runTexts = {
   where: {
     label: 'Where the workers run',
@@ -65,6 +67,18 @@ export const runTexts = {
     label: (tabs: number) => `Train in ${tabs} tabs`,
     help: 'Ends the simulated runs in the tabs of this browser, and starts a run with these settings in which every tab is a worker',
   },
+  requiredTabs: {
+    title: 'Tabs for this link',
+    status(required: number, present: number) {
+      const counts = `This link’s run needs ${formatTabCount(required)}, and ${present} ${present === 1 ? 'is' : 'are'} here.`
+      if (present < required) return `${counts} Open ${required - present} more, or simulate them.`
+      if (present > required) return `${counts} Close ${present - required}, or simulate the run.`
+      return counts
+    },
+    simulate: (count: number) => `Simulate ${count} ${count === 1 ? 'worker' : 'workers'}`,
+    train: (count: number) => `Train in ${formatTabCount(count)}`,
+    trainInstead: (count: number) => `Train in ${formatTabCount(count)} instead`,
+  },
   search: 'Find a setting, lesson, action or page of the manual',
   searchHint: 'Find settings, lessons, help ( / )',
   found: (count: number, unused: readonly string[]) =>
@@ -82,7 +96,7 @@ export const runTexts = {
     withoutTracking: 'The same without tracking',
     basedOn: (name: string) => `These start from “${name}”.`,
     simulatedControls: (workers: number, tabs: number) =>
-      `Controls simulate the run’s ${workers} workers, because the room now has ${tabs} ${tabs === 1 ? 'tab' : 'tabs'}.`,
+      `Controls simulate the run’s ${workers} workers, because the room now has ${formatTabCount(tabs)}.`,
   },
   tryAgain: 'Try again',
   serverIsAway: 'The lab’s server does not answer. Is it still running?',
