@@ -80,9 +80,9 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   await expect(page.getByRole('menu')).toHaveCount(0)
   const third = new Tab(await context.newPage())
   await third.page.goto(link)
-  await expect(third.page.getByRole('banner')).toContainText(
-    'Start: 3 workers, Tiny CNN on Shapes-10, 80 steps',
-  )
+  await expect(third.page.getByText('This link’s run needs 2 tabs, and 3 are here.')).toBeVisible()
+  await expect(third.page.getByRole('button', { name: 'Train in 3 tabs instead' })).toBeEnabled()
+  await expect(third.page.getByRole('textbox', { name: 'Steps per worker' })).toHaveValue('80')
   await expect(third.page.getByRole('textbox', { name: 'Dirichlet α' })).toHaveValue('100')
   await third.page.close()
   await second.page.close()
