@@ -200,6 +200,5 @@ it('a drop rate loses no answer of a server', async () => {
 
 it('DPA’s personal tensors learn, because they do not get the large rate of its shared ones', async () => {
   const { summary } = await runCluster(configOf({ algorithm: 'dpa', personal: 'fedper' }))
-  console.log('DPAACC', summary.personalizedAccuracy?.mean)
-  expect(summary.personalizedAccuracy?.mean).toBeGreaterThan(0.5)
+  expect(summary.personalizedAccuracy?.mean).toBeGreaterThan(0.9)
 })
