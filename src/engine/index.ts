@@ -166,6 +166,7 @@ export {
   computeEffectiveClasses,
   drawPartition,
   findMainClasses,
+  hasUnequalGroups,
   type Partition,
 } from './data/partition.ts'
 export {
@@ -228,6 +229,7 @@ export {
   getModality,
   getModelModality,
   getTask,
+  hasUnevenShards,
   type Modality,
   modalities,
   scores,
@@ -370,10 +372,16 @@ export {
   isConfigVersion,
   migrateProvenance,
   migrateSettings,
+  migrateSweepSettings,
   readPastConfig,
 } from './settings/migrate.ts'
 export { inferChoices, isSameConfig } from './settings/minimal-choices.ts'
-export { explainOldName } from './settings/old-names.ts'
+export {
+  explainOldName,
+  findRenamedValue,
+  renamedSettings,
+  toOldValue,
+} from './settings/old-names.ts'
 export {
   choosableSettingNames,
   filterValues,

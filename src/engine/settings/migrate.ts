@@ -72,6 +72,25 @@ export function migrateSettings(input: unknown, options: MigrationOptions = {}):
 }
 
 /**
+ * Migrates the settings of one run of a sweep. Up to version 10, sweeps evaluated at exact
+ * multiples of `evaluateEvery`, unless the recipe of a model on CIFAR chose that interval.
+ * @throws ConfigError like `migrateSettings`
+ */
+export function migrateSweepSettings(choices: SettingValues, version?: number): SettingsFile {
+  const migrated = migrateSettings({ ...choices, version })
+  if (version === undefined || version > 10) return migrated
+  const { config: run } = tryResolveConfig(migrated.values, LENIENT)
+  const hadIntervalOfRecipe =
+    version >= 7 &&
+    isCifar(run) &&
+    hasModelRecipe(run, choices) &&
+    !usesClientSampling(run) &&
+    run.epochs > 0 &&
+    !('evaluateEvery' in choices)
+  return { ...migrated, values: { evaluateBetweenRounds: hadIntervalOfRecipe, ...migrated.values } }
+}
+
+/**
  * Reads the configuration of a run that has begun, without applying recipes or constraints. The
  * result has `earlierTrainer` if today's trainer may compute other bits from it.
  * @throws ConfigError if it is not a configuration

@@ -38,6 +38,14 @@ const renamedValues: ReadonlyMap<string, string> = new Map([
 export const findRenamedValue = (path: string, value: unknown): string | undefined =>
   typeof value === 'string' ? renamedValues.get(`${path} ${value}`) : undefined
 
+/** Returns the old name of a value that has been renamed, and any other value as it is. */
+export function toOldValue(path: string, value: unknown): unknown {
+  const oldEntry = [...renamedValues].find(
+    ([pathAndName, standardName]) => standardName === value && pathAndName.startsWith(`${path} `),
+  )
+  return oldEntry ? oldEntry[0].split(' ')[1] : value
+}
+
 /**
  * Returns what to write instead of a setting's old name, or undefined for any other name.
  * @param formatName spells a setting's name as the front end does
