@@ -25,12 +25,11 @@ import { readSweepResults } from './report/files.ts'
 import { listReportedMethods } from './report/page.ts'
 import { ArtifactTransfer } from './sweep/artifact-transfer.ts'
 import { openServer } from './sweep/database.ts'
-import { planSweepInFolder } from './sweep/defaults.ts'
 import { describeDryRun } from './sweep/estimate.ts'
+import { planSweepInFolder } from './sweep/migrate-folder.ts'
 import { type Job, SweepQueue } from './sweep/queue.ts'
 import { readSweepFile } from './sweep/read.ts'
 import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
-import { attachUserData } from './sweep/user-data.ts'
 import { computeQueuedRuns } from './sweep/work.ts'
 
 /** Why a sweep on the user's own data cannot use a shared queue. */
@@ -86,8 +85,7 @@ export function sweepCommand(): Command {
         },
       ])
     const folder = flags.out ?? resolveDefaultPath(path.join('results', sweepFile.name))
-    const sweep = await attachUserData(sweepFile)
-    const plan = await planSweepInFolder(folder, sweep)
+    const { sweep, plan } = await planSweepInFolder(folder, sweepFile)
     for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])]))
       process.stderr.write(`${note}\n`)
     if (flags.dryRun) process.stdout.write(await describeDryRun(plan, flags.threads))

@@ -218,7 +218,7 @@ it('notebooks are valid, and have the settings, the command, the metrics and the
   }
   expect(single).toContain('My \\\\*first\\\\* run')
   expect(JSON.parse(single).cells.find(({ id }: Cell) => id === 'repeat').source).toContain(
-    String.raw`"words": ["simulate", "--dataset", "folder:PATH", "--class-names=\"cat\", Ana's dog", "--algorithm", "gt-dsum"`,
+    String.raw`"words": ["simulate", "--dataset", "folder:PATH", "--class-names=\"cat\", Ana's dog", "--image-statistics", "cifar10", "--algorithm", "gt-dsum"`,
   )
   expect(single).toContain('in place of PATH')
   expect(

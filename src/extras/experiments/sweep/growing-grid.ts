@@ -3,7 +3,7 @@
  * tuning.ts decides which of the added rates are tried.
  */
 
-import type { TuningCandidate } from './plan-types.ts'
+import type { SweepPlan, TuningCandidate } from './plan-types.ts'
 
 const MAX_ADDED_RATES = 6
 
@@ -37,6 +37,15 @@ export function extendGrid(
   }
   return chainRates(candidate, listRatesBeyond(candidate, sortedRates))
 }
+
+/** Returns the plan with only the candidates that its sweep names, scored by the averaged model. */
+export const withFixedGrids = (plan: SweepPlan): SweepPlan => ({
+  ...plan,
+  rows: plan.rows.map((row) => ({
+    ...row,
+    candidates: row.candidates.map(({ tuned, trial, runs }) => ({ tuned, trial, runs })),
+  })),
+})
 
 /**
  * If a candidate has the highest or lowest learning rate of the grid, returns the rates that

@@ -5,6 +5,7 @@
  */
 
 import type { RunConfig } from '../../../engine/index.ts'
+import type { SweepSummary } from './sweep-summary.ts'
 
 /** The settings in which runs of a sweep differ: `{ algorithm: 'd-sum', alpha: 0.1 }` */
 export type Settings = Record<string, string | number | boolean>
@@ -48,10 +49,6 @@ export interface SweepPlan {
   notes?: string[]
   name: string
   rows: PlannedRow[]
-  /** the version whose defaults apply to everything that the file leaves out */
-  defaults: number
-  /**
-   * The settings that the file leaves out, and whose default has changed since the version
-   * `defaults`. If `defaults` is the current version, the changes since version 1 are listed.
-   */
+  /** what summary.json remembers of the sweep's first start */
+  start?: SweepSummary['start']
 }

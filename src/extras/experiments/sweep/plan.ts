@@ -5,24 +5,21 @@
  * extra row without label skew, workers or communication.
  */
 
-import { sha256 } from '@noble/hashes/sha2.js'
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import {
-  CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
   filterValues,
   findAlgorithm,
   findPartnerKind,
-  getRunIdentity,
   isImported,
   isPrivacySwitch,
   isSettingKept,
   listNoteTexts,
+  migrateSweepSettings,
   type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
-  resolveStored,
+  resolveConfig,
 } from '../../../engine/index.ts'
 import {
   type Draft,
@@ -33,8 +30,10 @@ import {
 } from '../../../library/index.ts'
 import { controlDrafts } from './controls.ts'
 import { extendGrid } from './growing-grid.ts'
+import { keepFormerTuning } from './migrate.ts'
 import type { PlannedRow, PlannedRun, Settings, SweepPlan, TuningCandidate } from './plan-types.ts'
 import { applyRuleNumbers, listRuleSettings } from './rule-numbers.ts'
+import { computeRunKey } from './run-key.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
 const MAX_RUNS = 20_000
@@ -44,14 +43,9 @@ const HELD_OUT_SHARE = 0.1
 
 /**
  * Plans all runs of a sweep.
- * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planSweep(
-  file: SweepFile,
-  defaults = file.defaults ?? CONFIG_VERSION,
-  maxRuns = MAX_RUNS,
-): SweepPlan {
+export function planSweep(file: SweepFile, maxRuns = MAX_RUNS): SweepPlan {
   const { name, base, axes, tune } = file
   const isSeedAxis = ({ options }: Axis) =>
     options.every(({ draft }) => Object.keys(draft).join() === 'seed')
@@ -68,7 +62,7 @@ export function planSweep(
       { field: name, message: `these are ${runCount} runs; at most ${maxRuns} are allowed` },
     ])
 
-  const planner = new Planner(file, defaults, seeds)
+  const planner = new Planner(file, seeds)
   const rows = new Map<string, PlannedRow>()
   const runKeys = new Set<string>()
   for (const combination of [...listCombinations(otherAxes), ...planner.planControls(otherAxes)]) {
@@ -85,12 +79,7 @@ export function planSweep(
   }
   planner.issues.throwIfAny()
   refuseUnusedSettings([...axes, ...tune], base, planner.usedPaths)
-  return {
-    name,
-    rows: [...rows.values()],
-    defaults,
-    notes: [...planner.notes],
-  }
+  return keepFormerTuning({ name, rows: [...rows.values()], notes: [...planner.notes] }, file)
 }
 
 /** Turns combinations of entries into runs, and collects the errors and notes of all of them. */
@@ -104,14 +93,13 @@ class Planner {
 
   constructor(
     private readonly file: SweepFile,
-    defaults: number,
     private readonly seeds: readonly SweepEntry[],
   ) {
-    const { name, base, axes, data, imported } = file
+    const { base, axes, data, imported } = file
     const detectedValues = imported
       ? { ...data?.options.detectedValues, ...imported.detectedValues }
       : data?.options.detectedValues
-    this.issues = new IssueCollector(name, defaults)
+    this.issues = new IssueCollector(file)
     this.options = {
       ...data?.options,
       detectedValues,
@@ -282,23 +270,6 @@ function shortenToTrial({ steps, rounds }: RunConfig, trialFraction: number): Dr
   return { [rounds > 0 ? 'rounds' : 'steps']: String(Math.ceil(trialFraction * steps)) }
 }
 
-/**
- * Returns a run's key: a hash of its settings, which does not depend on how they were written.
- * @param dataHash a hash of the user's own data, if the run has any
- */
-export function computeRunKey(config: RunConfig, dataHash?: string): string {
-  return bytesToHex(sha256(utf8ToBytes(toSortedJson(getRunIdentity(config, dataHash))))).slice(
-    0,
-    32,
-  )
-}
-
-function toSortedJson(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return `{${entries.map(([name, part]) => `${JSON.stringify(name)}:${toSortedJson(part)}`).join()}}`
-}
-
 const formatHeldOutCount = ({ trainImages, heldOutImages }: RunConfig) =>
   String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
@@ -347,10 +318,7 @@ function listCombinations(axes: readonly Axis[]): SweepEntry[][] {
 class IssueCollector {
   private readonly issues = new Map<string, ConfigIssue>()
 
-  constructor(
-    private readonly sweep: string,
-    private readonly version: number,
-  ) {}
+  constructor(private readonly file: SweepFile) {}
 
   /** Null if the settings are invalid. */
   resolve(entries: SweepEntry[], draft: Draft, options: ResolveOptions): ResolvedSettings | null {
@@ -361,7 +329,7 @@ class IssueCollector {
           (entry) =>
             field in entry.draft ||
             (field === 'privacy.id' && Object.keys(entry.draft).some(isPrivacySwitch)),
-        )?.place ?? `${this.sweep}: ${field}`
+        )?.place ?? `${this.file.name}: ${field}`
     try {
       if ('steps' in draft && 'epochs' in draft)
         throw new ConfigError([
@@ -370,10 +338,10 @@ class IssueCollector {
             message: `got ${draft.epochs}, but steps say already how long runs are`,
           },
         ])
-      return resolveStored(
-        { ...parseDraftChoices(applyRuleNumbers(draft)), version: this.version },
-        options,
-      )
+      const choices = parseDraftChoices(applyRuleNumbers(draft))
+      const { values, notes } = migrateSweepSettings(choices, this.file.version)
+      const resolved = resolveConfig(values, options)
+      return { ...resolved, notes: [...notes, ...resolved.notes] }
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {

@@ -13,6 +13,7 @@ import {
   choosableSettingNames,
   describeAllowedNames,
   didYouMean,
+  explainOldName,
   isChoosablePath,
   isConfigVersion,
   isOnnxFile,
@@ -38,21 +39,19 @@ import {
 } from './as-typed.ts'
 import { parseYaml, type YamlDocument } from './bounded-yaml.ts'
 import { controlIds } from './controls.ts'
+import { isVersionSwitch, renameSection, renameSetting, renameValue } from './migrate.ts'
 import { isRuleNumberPath } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
 /** Reading stops after this many errors, because nobody reads more at once. */
 const MAX_ISSUES = 10
 
-const SECTION_NAMES = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
+const SECTION_NAMES = ['name', 'version', 'base', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [
   ...new Set(
     [...fieldByPath.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableSettingNames),
   ),
 ]
-/** Returns the name of a setting as people write it: `algorithm`, not `algorithm.id`. */
-const toFieldName = (writtenName: string) =>
-  fieldByPath.has(`${writtenName}.id`) ? writtenName : toSettingPath(writtenName)
 
 /** Returns a scalar as it was typed, because the name of a column may look like a number. */
 const getTypedText = (node: unknown) =>
@@ -66,6 +65,8 @@ const refersToUserData = (typed: string) =>
 const isTableFlag = (name: string) => tableFlagNames.some((word) => word === name)
 
 function explainUnknownField(name: string): string {
+  const adviceOnOldName = explainOldName(name, (standardName) => standardName)
+  if (adviceOnOldName) return adviceOnOldName
   if (isTableFlag(name)) return 'allowed only in base, beside dataset: table:FILE'
   if (/^\d/.test(name)) return 'unknown field; a list has brackets, as in [1, 2, 3]'
   return `unknown field${didYouMean(name, [...fieldNames, ...tableFlagNames])}`
@@ -90,6 +91,7 @@ class SweepReader {
   private readonly notes: string[] = []
   private readonly yaml: YamlDocument
   private readonly text: string
+  private version?: number
 
   constructor(
     private readonly file: string,
@@ -121,10 +123,13 @@ class SweepReader {
         this.yaml.document.contents,
         this.file,
         'base, axes and tune',
+        '',
+        renameSection,
       )) {
         if (SECTION_NAMES.includes(name)) sections.set(name, value)
         else this.addIssue(place, `unknown part; ${describeAllowedNames(name, SECTION_NAMES)}`)
       }
+    this.version = this.readVersion(sections)
     const name = sections.get('name')
     const { onnx, others: settings } = this.extractOnnx(this.readSectionPairs('base', sections))
     const { source, others: basePairs } = this.extractDataSource(settings)
@@ -137,7 +142,7 @@ class SweepReader {
       tune: this.readAxes('tune', sections),
       trialLength: this.readTrialLength(sections),
       controls: this.readControls(sections.get('controls')),
-      defaults: this.readDefaults(sections),
+      version: this.version,
       notes: this.notes,
     }
     if (this.issues.length > 0) throw new ConfigError(this.issues)
@@ -198,13 +203,12 @@ class SweepReader {
     }
   }
 
-  /** Reads the section `defaults`, which is the version of the settings whose defaults apply. */
-  private readDefaults(sections: ReadonlyMap<string, Node | null>): number | undefined {
-    const node = sections.get('defaults')
+  private readVersion(sections: ReadonlyMap<string, Node | null>): number | undefined {
+    const node = sections.get('version')
     if (node === undefined) return undefined
-    const configVersion = isScalar(node) ? Number(node.value) : 0
-    if (configVersion >= 1 && isConfigVersion(configVersion)) return configVersion
-    const place = node?.range ? `${this.locate(node.range[0])} defaults` : 'defaults'
+    const version = isScalar(node) ? Number(node.value) : 0
+    if (version >= 1 && isConfigVersion(version)) return version
+    const place = node?.range ? `${this.locate(node.range[0])} version` : 'version'
     this.addIssue(
       place,
       `got ${node ? this.quoteNode(node) : 'nothing'}; allowed: whole numbers, 1 to ${CONFIG_VERSION}`,
@@ -282,7 +286,7 @@ class SweepReader {
     // A setting with variants, such as `algorithm`, is written as an id, or as a mapping with an id
     // and that variant's fields.
     const hasVariants = fieldByPath.has(`${name}.id`)
-    if (!isField(name)) {
+    if (!isField(name) && !isVersionSwitch(name, this.version)) {
       this.addIssue(place, explainUnknownField(name))
       return null
     }
@@ -290,7 +294,8 @@ class SweepReader {
       // A place ends with the setting's path, after its last space.
       const prefix = `${place.slice(place.lastIndexOf(' ') + 1)}.`
       const inner = this.readPairs(value, place, 'settings', prefix).flatMap(
-        (pair) => this.readEntry(`${name}.${pair.name}`, pair.place, pair.value) ?? [],
+        (pair) =>
+          this.readEntry(this.toField(`${name}.${pair.name}`), pair.place, pair.value) ?? [],
       )
       return { place, inner, draft: Object.assign({}, ...inner.map(({ draft }) => draft)) }
     }
@@ -310,10 +315,9 @@ class SweepReader {
     }
     const note = explainAmbiguousNumber(name, value?.source ?? '')
     if (note) this.notes.push(`${place}: ${note}`)
-    return {
-      place,
-      draft: { [hasVariants ? `${name}.id` : name]: normalizeTypedValue(name, value?.value ?? '') },
-    }
+    const path = hasVariants ? `${name}.id` : name
+    const typedValue = normalizeTypedValue(name, value?.value ?? '')
+    return { place, draft: { [path]: renameValue(path, typedValue, this.version) } }
   }
 
   /**
@@ -375,7 +379,16 @@ class SweepReader {
 
   private readSectionPairs(section: string, sections: ReadonlyMap<string, Node | null>) {
     const node = sections.get(section)
-    return node ? this.readPairs(node, section, 'fields of a run', `${section}.`, toFieldName) : []
+    if (!node) return []
+    return this.readPairs(node, section, 'fields of a run', `${section}.`, (name) =>
+      this.toField(name),
+    )
+  }
+
+  /** Returns the name of a setting as people write it: `algorithm`, not `algorithm.id`. */
+  private toField(writtenName: string): string {
+    const name = renameSetting(writtenName, this.version)
+    return fieldByPath.has(`${name}.id`) ? name : toSettingPath(name)
   }
 
   /**

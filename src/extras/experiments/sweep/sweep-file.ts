@@ -40,8 +40,8 @@ export interface SweepFile {
   /** the share of a run's steps that a trial takes, if the file names one */
   trialLength?: number
   controls: { id: ControlId; place: string }[]
-  /** the version whose defaults apply to everything that the file leaves out, if it names one */
-  defaults?: number
+  /** the version of its settings, which only the migration reads; without one, they mean today */
+  version?: number
   /** sentences for the user about numbers that could be read in two ways */
   notes: string[]
   /**
@@ -69,6 +69,10 @@ export interface SweepData {
    * a file.
    */
   computeKey(config: RunConfig): string
+  /** Returns the hash of the examples as a run with these settings loads them. */
+  hashExamples(config: RunConfig): Promise<string>
+  /** the hash that is part of the keys */
+  examplesHash: string
   /** @throws LabError */
   partitionFor(config: RunConfig): Promise<PartitionedExamples>
 }

@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import { evaluationSchema, scoresSchema } from '../../../cluster/index.ts'
 import { quoteValue } from '../../../engine/index.ts'
+import { migrateSummary } from './migrate.ts'
 
 /** Settings of a row or a run, with the names that they have in the sweep's file. */
 const settingsSchema = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
@@ -99,6 +100,8 @@ export const runRecordSchema = z.object({
   relativeCommunicationCost: nonNegativeSchema.optional(),
   relativeUnicastCost: nonNegativeSchema.optional(),
   parametersSha256: z.string().nullable(),
+  /** Set if today's trainer may not repeat the run bitwise. */
+  earlierTrainer: z.literal(true).optional(),
   curve: z.array(curvePointSchema),
 })
 
@@ -107,11 +110,14 @@ const SCHEMA_ID = 'tabswarm/sweep/1'
 const summarySchema = z.object({
   schema: z.literal(SCHEMA_ID),
   name: z.string(),
-  /**
-   * The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this
-   * is missing, as in sweeps up to 2026-12-21.
-   */
-  defaults: z.int().min(1).optional(),
+  /** How the sweep's file was read at its first start, so that later starts plan the same runs. */
+  start: z
+    .object({
+      version: z.int().min(1),
+      /** Values that runs keep against today's recipes, by the run's planned key with seed 0. */
+      keptValues: z.record(z.string(), z.record(z.string(), z.unknown())).optional(),
+    })
+    .optional(),
   /** warnings about settings that have no effect in some of the runs */
   notes: z.array(z.string()).optional(),
   /** An `unfinished` sweep is under way or was interrupted. */
@@ -158,7 +164,7 @@ export function readSweepSummary(text: string): SweepSummary {
   if (schema !== SCHEMA_ID)
     throw new SweepSummaryError(`schema: got ${quoteValue(schema)}; ${EXPECTED_FILE_HINT}`)
   const result = summarySchema.safeParse(value, { reportInput: true })
-  if (result.success) return result.data
+  if (result.success) return migrateSummary(result.data, value)
   const { path, input, message } = result.error.issues[0]
   throw new SweepSummaryError(`${path.join('.')}: got ${quoteValue(input)}; ${message}`)
 }

@@ -4,7 +4,12 @@
  */
 
 import { type Evaluation, type RunSummary, withClientBytes } from '../../../cluster/index.ts'
-import { computeMean, isPersonalized, toStoredConfig } from '../../../engine/index.ts'
+import {
+  computeMean,
+  isPersonalized,
+  readPastConfig,
+  toStoredConfig,
+} from '../../../engine/index.ts'
 import { formatCsv, formatMarkdownTable, formatRuleInOneLine } from '../../../library/index.ts'
 import type { Settings, SweepPlan } from './plan-types.ts'
 import type { SweepSummary } from './sweep-summary.ts'
@@ -135,6 +140,7 @@ export function toRunResults(
       relativeUnicastCost,
     }),
     parametersSha256,
+    ...(readPastConfig(summary.config).earlierTrainer && { earlierTrainer: true }),
     curve: clientBytes === null ? curve : withClientBytes(curve, clientBytes, steps),
   }
 }

@@ -64,10 +64,21 @@ export const findBestCandidate = (row: PlannedRow, records: Records): TuningCand
   evaluateTuning(row, records).bestCandidate
 
 /** Lists all candidates that the rows may come to try, including those beyond their grids. */
-export function listPossibleCandidates({ rows }: SweepPlan): TuningCandidate[] {
+export function listPossibleCandidates({ rows }: Pick<SweepPlan, 'rows'>): TuningCandidate[] {
   const withSuccessors = (candidate?: TuningCandidate | null): TuningCandidate[] =>
     candidate ? [candidate, ...withSuccessors(candidate.planNextCandidate?.())] : []
   return rows.flatMap(({ candidates }) => candidates.flatMap(withSuccessors))
+}
+
+/** Lists all runs that the rows may come to need. A run that is not tuned is also its own trial. */
+export function listPossibleRuns(plan: Pick<SweepPlan, 'rows'>): Omit<NeededRun, 'turn'>[] {
+  const candidates = listPossibleCandidates(plan)
+  return [
+    ...candidates.map(({ trial }) => ({ ...trial, purpose: 'trial' as const })),
+    ...candidates.flatMap(({ runs }) =>
+      runs.map((run) => ({ ...run, purpose: 'result' as const })),
+    ),
+  ]
 }
 
 export interface NeededRun extends PlannedRun {

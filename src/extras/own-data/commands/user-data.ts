@@ -3,14 +3,14 @@
  */
 
 import type { Command } from 'commander'
-import type { RunStart, UserDataFiles } from '../../../cli/extras.ts'
+import type { UserDataFiles } from '../../../cli/extras.ts'
 import { planWithFlags } from '../../../cli/flags/config-flags.ts'
 import { modalities, type TrainedModel } from '../../../engine/index.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
 import { type PreparedRun, prepareUserDataRun } from '../pipeline/prepare.ts'
 import { openFolderDataset, type UserFiles } from './images/folder-dataset.ts'
 import { addTableFlags } from './tables/choice.ts'
-import { openTableDataset } from './tables/table-dataset.ts'
+import { openTableDataset, type TableRunStart } from './tables/table-dataset.ts'
 import { openTextDataset } from './text/text-dataset.ts'
 
 type Flags = Record<string, unknown>
@@ -29,7 +29,7 @@ export const addUserDataFlags = (command: Command): Command =>
  */
 export const findUserFiles = async (
   flags: Flags,
-  runStart: RunStart = {},
+  runStart: TableRunStart = {},
 ): Promise<UserFiles | null> =>
   (await openTableDataset(flags, runStart)) ??
   (await openTextDataset(flags, runStart)) ??

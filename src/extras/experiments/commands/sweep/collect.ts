@@ -219,7 +219,7 @@ class Collector {
     return {
       schema: 'tabswarm/sweep/1',
       name: plan.name,
-      defaults: plan.defaults,
+      start: plan.start,
       notes: plan.notes,
       status,
       runCount: countRuns(plan, this.records),

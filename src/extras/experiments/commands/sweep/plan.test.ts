@@ -1,23 +1,17 @@
 // @module-tag long
 
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { countTrainedExamples } from '../../../../cluster/index.ts'
-import {
-  CONFIG_VERSION,
-  parseRunConfig,
-  type RunConfigInput,
-  resolveStored,
-} from '../../../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput } from '../../../../engine/index.ts'
 import { formatRepeatSweep } from '../../../../library/index.ts'
-import { computeRunKey, listPlanKeys, planSweep } from '../../sweep/plan.ts'
+import { listPlanKeys, planSweep } from '../../sweep/plan.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
-import { readSweepSummary } from '../../sweep/sweep-summary.ts'
+import { computeRunKey } from '../../sweep/run-key.ts'
 import {
   buildSweepTable,
   estimateMean,
@@ -25,7 +19,6 @@ import {
   formatRunsCsv,
 } from '../../sweep/table.ts'
 import { countRuns, findBestCandidate, type RunRecord } from '../../sweep/tuning.ts'
-import { describeSweepDefaults, findEarlierPlanInQueue, planSweepInFolder } from './defaults.ts'
 import { readSweepFile } from './read.ts'
 
 let folder: string
@@ -117,7 +110,7 @@ describe('a sweep', () => {
     expect(candidates[1].trial.config).toMatchObject({
       learningRate: 0.01,
       seed: 1,
-      heldOutImages: 1_000,
+      heldOutImages: 5_000,
     })
     expect(candidates[1].runs.map(({ config }) => [config.seed, config.heldOutImages])).toEqual(
       [1, 2, 3, 4, 5].map((seed) => [seed, 0]),
@@ -194,9 +187,18 @@ describe('a sweep', () => {
     ['base: {\n', /sweep.yaml:2:1: is no YAML/],
     [
       'axis: {}',
-      /sweep.yaml:1:1 axis: unknown part; allowed: name, defaults, base, axes, tune, controls, trialLength. Did you mean axes\?$/,
+      /sweep.yaml:1:1 axis: unknown part; allowed: name, version, base, axes, tune, controls, trialLength. Did you mean axes\?$/,
     ],
-    ['defaults: 99', /sweep.yaml:1:11 defaults: got 99; allowed: whole numbers, 1 to \d+$/],
+    ['version: 99', /sweep.yaml:1:10 version: got 99; allowed: whole numbers, 1 to \d+$/],
+    ['version: 11\naxes: { shift: [blur] }', /axes.shift: has been renamed; write featureSkew$/],
+    [
+      'version: 11\nbase: { drawVersion: 5 }',
+      /base.drawVersion: has been removed; .*dirichletGroups/,
+    ],
+    [
+      'version: 11\nbase: { attack: wrong-labels }',
+      /base.attack: got "wrong-labels"; .*label-flip/,
+    ],
     [
       'axes: { alhpa: [1, 2] }',
       /^[^\n]*sweep.yaml:1:9 axes.alhpa: unknown field. Did you mean alpha\?$/,
@@ -277,57 +279,6 @@ describe('a sweep', () => {
   ])('is refused with the place in the file: %j', async (text, message) => {
     await expect(planned(text)).rejects.toThrow(message)
   })
-})
-
-it.each([
-  ['56cf6228efbe60c39562365fb9f5b3b8', { robustAggregation: 'median', workers: 8 }],
-  ['aaaf64c2704cb66dbee9b6e8fbc9f327', { algorithm: { id: 'diloco' }, sizeAlpha: 1 }],
-])(
-  '%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise',
-  (key, settings) => {
-    expect(computeRunKey(resolveStored({ version: 3, ...settings }).config)).toBe(key)
-    expect(computeRunKey(parseRunConfig(settings))).not.toBe(key)
-  },
-)
-
-it('keeps the keys of runs that version 1 computed, despite settings added since', async () => {
-  const stored = (name: string) =>
-    fileURLToPath(new URL(`../../../../cluster/results/released/41407ff/${name}`, import.meta.url))
-  const plan = planSweep(await readSweepFile(stored('sweep.yaml')))
-  const { runs } = readSweepSummary(await readFile(stored('sweep-summary.json'), 'utf8'))
-  expect(
-    plan.rows.flatMap(({ candidates }) => candidates[0].runs.map(({ key }) => key)).sort(),
-  ).toEqual(runs.map(({ key }) => key).sort())
-})
-
-it('a sweep keeps the defaults with which it has begun, here or on another machine', async () => {
-  const text = 'base: { steps: 1 }\naxes: { algorithm: [d-sum, gt-dsum] }'
-  const sweep = readSweep('table.yaml', text)
-  const out = path.join(folder, 'begun')
-  const today = await planSweepInFolder(out, sweep)
-  expect(today.defaults).toBe(CONFIG_VERSION)
-  expect(describeSweepDefaults(sweep, today)).toMatch(
-    /^This sweep has algorithm.momentumChanges each-round; .*each-step, which "defaults: 1"/,
-  )
-  const queueOf = (plan: SweepPlan) => ({
-    countQueuedRuns: async (keys: readonly string[]) =>
-      listPlanKeys(plan).filter((key) => keys.includes(key)).length,
-  })
-  expect(await findEarlierPlanInQueue(queueOf(today), sweep, today)).toBeNull()
-
-  const first = planSweep(sweep, 1)
-  expect(await findEarlierPlanInQueue(queueOf(first), sweep, today)).toEqual(first)
-  expect(describeSweepDefaults(sweep, first)).toContain(
-    'keeps them: algorithm.momentumChanges each-step.',
-  )
-  // Releases up to 2026-12-21 did not write `defaults` into the summary.
-  await mkdir(out)
-  await writeFile(path.join(out, 'summary.json'), '{"runs": []}')
-  expect(await planSweepInFolder(out, sweep)).toEqual(first)
-
-  const chosen = readSweep('table.yaml', `defaults: ${CONFIG_VERSION}\n${text}`)
-  expect((await planSweepInFolder(out, chosen)).defaults).toBe(CONFIG_VERSION)
-  expect(await findEarlierPlanInQueue(queueOf(first), chosen, today)).toBeNull()
 })
 
 it.each([

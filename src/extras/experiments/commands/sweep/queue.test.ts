@@ -6,7 +6,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseRunConfig } from '../../../../engine/index.ts'
+import { planSweep } from '../../sweep/plan.ts'
+import { readSweep } from '../../sweep/read-sweep.ts'
 import { type Database, openEmbedded } from './database.ts'
+import { migrateQueue } from './migrate-folder.ts'
 import { SweepQueue } from './queue.ts'
 
 const key = randomBytes(16).toString('hex')
@@ -35,7 +38,6 @@ it('gives a run up after 21 lost machines, however often it was stopped', async 
     await database.query('delete from tabswarm.machine where id = $1', [queue.machineId])
     await other.renewLease(new Map())
   }
-  expect(await queue.countQueuedRuns([key, randomBytes(16).toString('hex')])).toBe(1)
   for (let i = 0; i < 2; i++) await stop()
   for (let i = 0; i < 20; i++) await lose()
   await stop()
@@ -48,4 +50,24 @@ it('gives a run up after 21 lost machines, however often it was stopped', async 
     message: 'the process that computed it was lost 21 times',
   })
   expect(await queue.takeNextJob()).toBeNull()
+})
+
+it('hands a run that an earlier release was computing over to its new key', async () => {
+  const queue = await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: false })
+  const plan = planSweep(readSweep('sweep.yaml', 'base: { cropPadding: 1 }'))
+  const [run] = plan.rows[0].candidates[0].runs
+  await queue.enqueue([{ key, config: run.config, turn: 1 }])
+  await database.query('update tabswarm_queue.job set data = $1', [
+    JSON.stringify({ config: { version: 10, cropBy: 1 } }),
+  ])
+  await queue.takeNextJob()
+  await queue.renewLease(new Map([[key, { steps: 7, accuracy: null, seconds: 1, threads: 1 }]]))
+  await database.query(`insert into tabswarm.file values ($1, 'saved-run.npz', 0, '')`, [key])
+
+  await migrateQueue(queue, plan)
+  expect(await queue.takeNextJob()).toEqual({ key: run.key, config: run.config, steps: 7 })
+  expect(await queue.takeNextJob()).toBeNull()
+  expect(await database.query('select name from tabswarm.file where run = $1', [run.key])).toEqual([
+    { name: 'saved-run.npz' },
+  ])
 })

@@ -9,6 +9,7 @@ import { hostname } from 'node:os'
 import { setTimeout } from 'node:timers/promises'
 import type PgBoss from 'pg-boss'
 import {
+  CONFIG_VERSION,
   logIgnored,
   type RunConfig,
   readPastConfig,
@@ -172,15 +173,36 @@ export class SweepQueue {
     })
   }
 
-  /**
-   * The number of these runs that are in the queue, whether they wait, are under way or are over.
-   */
-  async countQueuedRuns(keys: readonly string[]): Promise<number> {
-    const [{ count }] = await this.database.query<{ count: number }>(
-      'select count(*)::int as count from tabswarm_queue.job where name = $1 and id = any($2::uuid[])',
-      [QUEUE_NAME, keys],
+  /** Lists the jobs that an earlier release has added, whether they wait, are under way or are over. */
+  async listJobsOfEarlierVersions(): Promise<Job[]> {
+    const jobs = await this.database.query<{ id: string; config: unknown }>(
+      `select id, data -> 'config' as config from tabswarm_queue.job
+       where name = $1 and coalesce((data #>> '{config,version}')::int, 0) < $2`,
+      [QUEUE_NAME, CONFIG_VERSION],
     )
-    return count
+    return jobs.map(({ id, config }) => ({ key: toRunKey(id), config: readPastConfig(config) }))
+  }
+
+  /**
+   * Puts a job in the place of another, whose progress and files it gets. Does nothing if the queue
+   * has that job already.
+   */
+  async replaceJob(replacedKey: string, { key, config }: Job): Promise<void> {
+    await this.database.transaction(async (query) => {
+      const replacedJobs = await query(
+        `update tabswarm_queue.job set id = $3, data = $4 where name = $1 and id = $2
+         and not exists (select from tabswarm_queue.job where name = $1 and id = $3) returning id`,
+        [QUEUE_NAME, replacedKey, key, JSON.stringify({ config: toStoredConfig(config) })],
+      )
+      if (replacedJobs.length === 0) return
+      await query('update tabswarm.file set run = $2 where run = $1', [replacedKey, key])
+      // A machine that still computes the run loses it, because it knows only the replaced key.
+      const [run] = await query<Pick<JobState, 'outcome'>>(
+        'update tabswarm.run set id = $2, machine = null where id = $1 returning outcome',
+        [replacedKey, key],
+      )
+      if (run && !run.outcome) await this.requeue(key, query)
+    })
   }
 
   /** The number of runs that no machine is working on. */

@@ -19,6 +19,7 @@ import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { ArtifactTransfer } from './artifact-transfer.ts'
 import { collectSweep, getRunsFolder } from './collect.ts'
 import { openEmbedded, openServer } from './database.ts'
+import { migrateFolder, migrateQueue } from './migrate-folder.ts'
 import { SweepProgress } from './progress.ts'
 import { SweepQueue } from './queue.ts'
 import { computeQueuedRuns } from './work.ts'
@@ -55,10 +56,7 @@ export function addMachineFlags(command: Command): Command {
 
 export interface RunSweepOptions extends MachineFlags {
   plan: SweepPlan
-  /**
-   * The file that the plan was made from. With it, the sweep is planned again if the queue has its
-   * runs with the defaults of an earlier release.
-   */
+  /** the file that the plan was made from, for its data and its imported model */
   sweep?: SweepFile
   folder: string
   /**
@@ -80,6 +78,7 @@ export interface RunSweepOptions extends MachineFlags {
  */
 export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> {
   const {
+    plan,
     sweep,
     folder,
     queue: serverUrl,
@@ -109,7 +108,8 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
       throw error
     })
   try {
-    const { plan } = options
+    await migrateFolder(folder, plan, sweep?.data)
+    if (serverUrl) await migrateQueue(queue, plan)
     // An earlier start may have left runs in the queue that are no longer wanted. A server's queue
     // is not cleaned, because such runs could belong to another sweep.
     if (!serverUrl) await queue.removeWaitingRunsExcept(listPlanKeys(plan))

@@ -8,11 +8,12 @@ import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import {
   ConfigError,
   filterValues,
+  migrateSettings,
   modalities,
   type RunConfig,
   resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
-import { type Draft, parseDraftChoices, toFlag } from '../../../../library/index.ts'
+import { type Draft, parseDraftChoices, toDraft, toFlag } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
 import { partitionExamples } from '../../../own-data/pipeline/partition-examples.ts'
 import {
@@ -20,7 +21,8 @@ import {
   prepareUserDataRun,
   type UserDataSource,
 } from '../../../own-data/pipeline/prepare.ts'
-import { computeRunKey } from '../../sweep/plan.ts'
+import { hasTableLayout1 } from '../../sweep/migrate.ts'
+import { computeRunKey } from '../../sweep/run-key.ts'
 import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 
 /**
@@ -36,18 +38,21 @@ export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
       ({ draft }) => draft,
     ),
   )
-  const { workers, partition, indices, testSplit } = firstRunDraft
+  const { workers, partition, indices } = firstRunDraft
+  const { testSplit } = toDraft(migrateSettings(parseDraftChoices(firstRunDraft)).values)
   const partitionDraft: Draft = {
     ...(workers && { workers }),
     ...(partition && { partition }),
     ...(indices && { indices }),
   }
-  const files = await findUserFiles({
+  const dataFlags = {
     ...tableFlags,
     dataset: prefix + resolveInputPath(dataPath),
     testSplit,
     ...partitionDraft,
-  }).catch((error) => {
+  }
+  const runStart = { hasTableLayout1: hasTableLayout1(sweep) }
+  const files = await findUserFiles(dataFlags, runStart).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
     const locateInFile = (flag: string) =>
       Object.entries(tableFlagPlaces).find(([flagName]) => toFlag(flagName) === flag)?.[1] ??
@@ -79,6 +84,24 @@ export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
     frontEnd: 'sweep',
   })
   // The hash of the examples becomes part of each run's key, so that changed data gives new runs.
+  const examplesHash = await hashExamples(source, config)
+  const data: SweepData = {
+    options: {
+      data: { ...source, imageStatistics: config.imageStatistics },
+      detectedValues: {
+        ...inferredSettings,
+        ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }),
+      },
+    },
+    examplesHash,
+    hashExamples: (config) => hashExamples(source, config),
+    computeKey: (config) => computeRunKey(config, examplesHash),
+    partitionFor: async (config) => partitionExamples(await source.load(config), config),
+  }
+  return { ...sweep, data, notes: [...sweep.notes, ...notes] }
+}
+
+async function hashExamples(source: UserDataSource, config: RunConfig): Promise<string> {
   // `givenSplit` is the split into training and test examples that came with the data.
   const { parts, owners: ownerByExample, uses: givenSplit } = await source.load(config)
   const hash = createHash('sha256').update(ownerByExample ?? '')
@@ -88,19 +111,7 @@ export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
       .update(images)
       .update(labels)
       .update(targets ?? '')
-  const examplesHash = hash.digest('hex')
-  const data: SweepData = {
-    options: {
-      data: { ...source, imageStatistics: config.imageStatistics },
-      detectedValues: {
-        ...inferredSettings,
-        ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }),
-      },
-    },
-    computeKey: (config) => computeRunKey(config, examplesHash),
-    partitionFor: async (config) => partitionExamples(await source.load(config), config),
-  }
-  return { ...sweep, data, notes: [...sweep.notes, ...notes] }
+  return hash.digest('hex')
 }
 
 /** Keeps the last examples that were loaded, because decoding images may take longer than a run. */

@@ -245,7 +245,9 @@ async function executeJob(
   // not fit into the cache. A GPU trains the clients of all workers at once.
   const workers =
     usesClientSampling(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
-  const config = { ...job.config, workers: checkpoint?.config.workers ?? workers }
+  // Only a run that continues can have been begun by an earlier trainer.
+  const { earlierTrainer, ...settings } = job.config
+  const config = checkpoint?.config ?? { ...settings, workers }
   const userData = findUserData(config)
   // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it
   // fail one run after another.

@@ -18,7 +18,7 @@ import { SweepResults } from '../results/SweepResults.tsx'
 import { countPlanTabs, planComparison } from './definition.ts'
 import { QueueTime } from './QueueTime.tsx'
 import { cancelComparison, runComparison } from './queue.ts'
-import { compareWithReported, parseReportedResults } from './reported.ts'
+import { type Agreement, compareWithReported, parseReportedResults } from './reported.ts'
 import { buildPlanCurves, findStoredRecords, useChartColors } from './results.ts'
 import { ShareMenu } from './ShareMenu.tsx'
 import { type Comparison, closeComparison, setComparison } from './store.ts'
@@ -64,9 +64,7 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
     [comparison.reported, plan],
   )
   const showsReported = reportedRecords !== undefined && missingCount > 0
-  const agreesWithReportedByRun = reportedRecords
-    ? compareWithReported(reportedRecords, doneRuns)
-    : []
+  const agreements = reportedRecords ? compareWithReported(reportedRecords, doneRuns) : []
   const shownRecords = showsReported ? reportedRecords : records
   const curves = useChartColors(
     useMemo(() => buildPlanCurves(plan, shownRecords ?? new Map()), [plan, shownRecords]),
@@ -131,16 +129,9 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
           </p>
         )}
         {reportedRecords && (
-          <p
-            className={agreesWithReportedByRun.includes(false) ? 'note warn' : 'note'}
-            role="status"
-          >
+          <p className={agreements.includes('different') ? 'note warn' : 'note'} role="status">
             {showsReported ? words.reported : words.repeated}{' '}
-            {agreesWithReportedByRun.length > 0 &&
-              words.agreement(
-                agreesWithReportedByRun.filter(Boolean).length,
-                agreesWithReportedByRun.length,
-              )}
+            {agreements.length > 0 && describeAgreements(agreements)}
           </p>
         )}
         {!simulated &&
@@ -163,6 +154,14 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
       <SweepResults name={plan.name} curves={curves} />
     </>
   )
+}
+
+function describeAgreements(agreements: readonly Agreement[]): string {
+  const count = (wanted: Agreement) => agreements.filter((agreement) => agreement === wanted).length
+  const sentences = [words.agreement(count('same'), agreements.length)]
+  if (count('earlier-trainer') > 0) sentences.push(words.earlierTrainer(count('earlier-trainer')))
+  if (count('different') > 0) sentences.push(words.otherBackend)
+  return sentences.join(' ')
 }
 
 function readReported(

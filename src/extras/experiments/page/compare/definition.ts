@@ -102,7 +102,6 @@ export function planComparison(text: string): { plan: SweepPlan | null; problems
       return { plan: null, problems: [comparisonTexts.needsModel(sweep.onnx.file)] }
     const plan = planSweep(
       imported ? attachImportedModel(sweep, imported) : sweep,
-      undefined,
       MAX_COMPARED_RUNS,
     )
     return { plan: { ...plan, notes: [...sweep.notes, ...(plan.notes ?? [])] }, problems: [] }

@@ -21,9 +21,9 @@ import {
 import { hasDiverged, listFreeTabs } from '../../../../app/api/records.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
 import { getErrorMessage, logIgnored, sleep } from '../../../../engine/index.ts'
-import { computeRunKey } from '../../sweep/plan.ts'
 import type { PlannedRun, SweepPlan } from '../../sweep/plan-types.ts'
-import { listNeededRuns, listPossibleCandidates } from '../../sweep/tuning.ts'
+import { computeRunKey } from '../../sweep/run-key.ts'
+import { listNeededRuns, listPossibleRuns } from '../../sweep/tuning.ts'
 import { countPlanTabs, planComparison } from './definition.ts'
 import { findStoredRecords, isSimulatedIn } from './results.ts'
 import { setComparison, useComparison } from './store.ts'
@@ -159,8 +159,6 @@ async function stopInterruptedRun(
   // event loop.
   await sleep(0)
   const { run } = useLab.getState()
-  const plannedRunKeys = listPossibleCandidates(plan).flatMap(({ trial, runs }) =>
-    [trial, ...runs].map(({ key }) => key),
-  )
+  const plannedRunKeys = listPossibleRuns(plan).map(({ key }) => key)
   if (isActive(run) && plannedRunKeys.includes(computeRunKey(run.config))) actions.stop()
 }

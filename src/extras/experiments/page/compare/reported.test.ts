@@ -1,10 +1,10 @@
 // @module-tag long
 
-import { afterAll, expect, it, vi } from 'vitest'
+import { afterAll, describe, expect, it, vi } from 'vitest'
 import { encodeLinkCode } from '../../../../app/base/link-code.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
-import { computeRunKey } from '../../sweep/plan.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { computeRunKey } from '../../sweep/run-key.ts'
 import { listNeededRuns, type RunRecord } from '../../sweep/tuning.ts'
 import { describeSharedConfig, describeWinner, warnOfUnequalConditions } from '../results/curves.ts'
 import { createRunningSweep } from '../sweep/sweep.fixture.ts'
@@ -90,7 +90,7 @@ it('the largest comparison is too long for a link, but opens from its page', {
 it.each([
   [/got "/, code.slice(0, 100)],
   [/unpacks to more/, encodeLinkCode(' '.repeat(3e6))],
-  [/2 for version/, encodeLinkCode({ version: 2, runs: [] })],
+  [/3 for version/, encodeLinkCode({ version: 3, runs: [] })],
   [/other settings/, comparisonOf(1, 'learningRate').code],
 ])('a link is refused with %s', (message, other) => {
   expect(() => parseReportedResults(other, plan)).toThrow(message)
@@ -102,7 +102,40 @@ it('a repeated run agrees only in both hash and accuracy', () => {
     { ...runs[1], parametersSha256: '0' },
     { ...runs[2], accuracy: runs[0].accuracy },
   ]
-  expect(compareWithReported(parseReportedResults(code, plan), own)).toEqual([true, false, false])
+  expect(compareWithReported(parseReportedResults(code, plan), own)).toEqual([
+    'same',
+    'different',
+    'different',
+  ])
+})
+
+describe('a link of release 0.5.0', () => {
+  const text =
+    'defaults: 10\nbase: { trainerVersion: 6, cropBy: 1 }\naxes: { algorithm: [d-sum, gt-muon] }'
+  const oldPlan = planComparison(text).plan as SweepPlan
+  const [dSum, gtMuon] = listNeededRuns(oldPlan, new Map()).map(({ key }) => key)
+  const openLink = (keys: string[]) => {
+    const reportedRuns = keys.map((key) => ({ ...runs[0], key, curve: [] }))
+    return parseReportedResults(encodeLinkCode({ version: 1, runs: reportedRuns }), oldPlan)
+  }
+  const repeat = (key: string) => ({ ...runs[0], key, parametersSha256: '0' })
+
+  it('finds its runs by their former keys, and knows which an earlier trainer has made', () => {
+    const reported = openLink([
+      '38e0b7304f850b213cbaaa6c00510cd6',
+      '428c476c5dec45ef6503d9b94eca9ff3',
+    ])
+    expect([...reported.keys()]).toEqual([gtMuon, dSum])
+    expect(compareWithReported(reported, [gtMuon, dSum].map(repeat))).toEqual([
+      'earlier-trainer',
+      'different',
+    ])
+  })
+
+  it('finds them by their order if a recipe has changed, but only if it has all', () => {
+    expect([...openLink(['a', 'b']).keys()]).toEqual([dSum, gtMuon])
+    expect(() => openLink(['b'])).toThrow(/other settings/)
+  })
 })
 
 it('says what the rows have in common, and warns if their shards differ', () => {

@@ -6,9 +6,10 @@
 import { z } from 'zod'
 import { decodeLinkCode, encodeLinkCode } from '../../../../app/api/base.ts'
 import { quoteValue } from '../../../../engine/index.ts'
+import { migrateReportedRuns } from '../../sweep/former-keys.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { runRecordSchema } from '../../sweep/sweep-summary.ts'
-import { listPossibleCandidates, type Records, type RunRecord } from '../../sweep/tuning.ts'
+import { listPossibleRuns, type Records, type RunRecord } from '../../sweep/tuning.ts'
 import { MAX_COMPARED_RUNS } from './definition.ts'
 import { buildComparisonLink, type Comparison } from './store.ts'
 
@@ -27,7 +28,7 @@ const runSchema = runRecordSchema
   .omit({ purpose: true, settings: true, message: true, machine: true, effectiveClasses: true })
   .extend({ curve: runRecordSchema.shape.curve.max(POINT_COUNTS[0]) })
 const reportSchema = z.object({
-  version: z.literal(1),
+  version: z.literal([1, 2]),
   runs: z.array(runSchema).max(MAX_COMPARED_RUNS),
 })
 
@@ -64,7 +65,7 @@ export function buildResultsLink(
     buildComparisonLink({
       text,
       reported: encodeLinkCode({
-        version: 1,
+        version: 2,
         runs: records.map((run) => compactRecord(run, maxPoints)),
       }),
     }),
@@ -88,8 +89,9 @@ export function parseReportedResults(code: string, plan: SweepPlan): Records {
       `${quoteValue(error.issues[0].input)} for ${error.issues[0].path.join('.')}`,
     )
   const plannedRunsByKey = indexPlannedRuns(plan)
+  const runs = data.version === 1 ? migrateReportedRuns(data.runs, plan) : data.runs
   return new Map(
-    data.runs.map((run) => {
+    runs.map((run) => {
       const plannedRun = plannedRunsByKey.get(run.key)
       if (!plannedRun)
         throw createLinkError(
@@ -108,15 +110,8 @@ export function parseReportedResults(code: string, plan: SweepPlan): Records {
 export function indexPlannedRuns(
   plan: SweepPlan,
 ): Map<string, Pick<RunRecord, 'key' | 'settings' | 'purpose' | 'machine'>> {
-  const candidates = listPossibleCandidates(plan)
-  const plannedRuns = [
-    ...candidates.map(({ trial }) => ({ ...trial, purpose: 'trial' as const })),
-    ...candidates.flatMap(({ runs }) =>
-      runs.map((run) => ({ ...run, purpose: 'result' as const })),
-    ),
-  ]
   return new Map(
-    plannedRuns.map(({ key, settings, purpose }) => [
+    listPossibleRuns(plan).map(({ key, settings, purpose }) => [
       key,
       { key, settings, purpose, machine: null },
     ]),
@@ -130,12 +125,17 @@ export function indexPlannedRuns(
 const getResultSignature = ({ diverged, parametersSha256, accuracy, r2 }: RunRecord) =>
   diverged || `${parametersSha256} ${accuracy?.averaged} ${r2?.averaged}`
 
+/** `earlier-trainer` means that the runs differ, but were not computed by the same trainer. */
+export type Agreement = 'same' | 'earlier-trainer' | 'different'
+
 /** For each reported run that has been repeated, whether it has come out the same. */
 export const compareWithReported = (
   reported: Records,
   repeatedRuns: readonly RunRecord[],
-): boolean[] =>
+): Agreement[] =>
   repeatedRuns.flatMap((run) => {
     const reportedRun = reported.get(run.key)
-    return reportedRun ? getResultSignature(reportedRun) === getResultSignature(run) : []
+    if (!reportedRun) return []
+    if (getResultSignature(reportedRun) === getResultSignature(run)) return 'same'
+    return reportedRun.earlierTrainer || run.earlierTrainer ? 'earlier-trainer' : 'different'
   })

@@ -39,7 +39,10 @@ export const comparisonTexts = {
   doneHereSuffix: ' here',
   runAgain: 'Run it again',
   agreement: (same: number, all: number) =>
-    `${same} of ${all} repeated runs have the reported hash and accuracy.${same < all ? ' Another backend, such as a GPU, rounds differently.' : ''}`,
+    `${same} of ${all} repeated runs have the reported hash and accuracy.`,
+  earlierTrainer: (count: number) =>
+    `${count} ${count === 1 ? 'was' : 'were'} made with an earlier trainer or recipe, which today’s does not repeat bitwise.`,
+  otherBackend: 'Another backend, such as a GPU, rounds differently.',
   copied: 'Link copied',
   disturbedRuns:
     'Some runs of the comparison do not count, because a worker came or left. Start them again.',

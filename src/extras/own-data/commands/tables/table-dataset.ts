@@ -35,6 +35,11 @@ const missingTableError = new ConfigError([
   { field: '--dataset', message: `expected table:PATH, ${TABLE_LOCATION_HELP}` },
 ])
 
+export interface TableRunStart extends RunStart {
+  /** Set for a sweep whose stored runs have read their tables by the rules of layout 1. */
+  hasTableLayout1?: boolean
+}
+
 /**
  * Reads the tables that `--dataset table:PATH` names. Returns null for other data sets. The columns
  * default to those of the checkpoint, model or --config file from which the run starts.
@@ -42,7 +47,7 @@ const missingTableError = new ConfigError([
  */
 export async function openTableDataset(
   flags: Record<string, unknown>,
-  { resumedRun, parentModel }: RunStart = {},
+  { resumedRun, parentModel, hasTableLayout1 = false }: TableRunStart = {},
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-table' || dataset === TABLE_PREFIX) throw missingTableError
@@ -72,7 +77,7 @@ export async function openTableDataset(
     { ...inheritedFlags, ...explicitFlags },
     {
       layout,
-      isLegacy: earlierLayout ? !earlierLayout.version : false,
+      isLegacy: earlierLayout ? !earlierLayout.version : hasTableLayout1,
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )

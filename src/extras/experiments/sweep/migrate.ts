@@ -1,0 +1,71 @@
+/*
+ * Turns the sweep files and summaries of earlier releases into today's. It adds to the migration of
+ * settings (engine/settings/migrate.ts) what only sweeps have. former-keys.ts does the same for the
+ * keys of runs, and commands/sweep/migrate-folder.ts for the folder of a started sweep.
+ */
+
+import { findRenamedValue, renamedSettings, toSettingPath } from '../../../engine/index.ts'
+import { withFixedGrids } from './growing-grid.ts'
+import type { SweepPlan } from './plan-types.ts'
+import type { SweepFile } from './sweep-file.ts'
+import type { SweepSummary } from './sweep-summary.ts'
+
+/** A file without a version may be from any release, so it may have old names too. */
+const allowsOldNames = (version?: number) => version === undefined || version <= 10
+
+/** Up to version 10, a file gave its version as `defaults`. */
+export const renameSection = (name: string): string => (name === 'defaults' ? 'version' : name)
+
+export const renameSetting = (name: string, version?: number): string =>
+  (allowsOldNames(version) && renamedSettings.get(name)) || name
+
+export const renameValue = <Value>(path: string, value: Value, version?: number): Value | string =>
+  (allowsOldNames(version) && findRenamedValue(path, value)) || value
+
+/** What such a switch means depends on the run, so it stays until `migrateSweepSettings` gets it. */
+export const isVersionSwitch = (name: string, version?: number): boolean =>
+  allowsOldNames(version) && ['trainerVersion', 'drawVersion', 'pipelineVersion'].includes(name)
+
+export const hasTableLayout1 = ({ version }: SweepFile): boolean =>
+  version !== undefined && version <= 5
+
+/**
+ * Up to version 6, a grid did not grow, and all trials were scored by the averaged model. A file
+ * with `trialLength` is of a later release, whichever version it names.
+ */
+export function keepFormerTuning(plan: SweepPlan, { version, trialLength }: SweepFile): SweepPlan {
+  const hadFixedGrids = version !== undefined && version <= 6 && trialLength === undefined
+  return hadFixedGrids ? withFixedGrids(plan) : plan
+}
+
+/**
+ * Gives the settings of rows and runs their standard names.
+ * @param storedJson the whole file, which has the version as `defaults` up to version 10
+ */
+export function migrateSummary(summary: SweepSummary, storedJson: unknown): SweepSummary {
+  if (summary.start) return summary
+  const { defaults: version } = Object(storedJson)
+  return {
+    ...summary,
+    ...(Number.isInteger(version) && { start: { version } }),
+    table: summary.table.map((row) => ({
+      ...row,
+      settings: renameSettings(row.settings),
+      tuned: row.tuned && renameSettings(row.tuned),
+    })),
+    runs: summary.runs.map((run) => ({ ...run, settings: renameSettings(run.settings) })),
+  }
+}
+
+/** Gives some settings, such as those that name a row, their standard names and values. */
+export function renameSettings<Values extends object>(settings: Values): Values {
+  return Object.fromEntries(
+    Object.entries(settings).map(([name, value]) => {
+      const standardName = renamedSettings.get(name)
+      return [
+        standardName ? toSettingPath(standardName) : name,
+        renameValue(toSettingPath(name), value),
+      ]
+    }),
+  ) as Values
+}
