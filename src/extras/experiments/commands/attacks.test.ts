@@ -26,7 +26,7 @@ it('fills the table run by run, and reuses the results in its file', {
   const folder = await mkdtemp(path.join(tmpdir(), 'attacks-'))
   try {
     const out = path.join(folder, 'table.json')
-    await lab('--attackers', '0', '--defences', 'none', '--out', out)
+    await lab('--attackers', '0', '--aggregators', 'none', '--out', out)
     const first = JSON.parse(await readFile(out, 'utf8'))
     expect(first).toMatchObject({
       schema: 'tabswarm/attacks/1',
@@ -34,23 +34,21 @@ it('fills the table run by run, and reuses the results in its file', {
     })
     // If the second command repeated this run, it would replace the number.
     first.cells[0].accuracy = { mean: 0.987, worst: 0.9 }
-    // In older tables, a trimmed mean cuts a fixed share.
-    first.cells.push({
-      ...first.cells[0],
-      robustAggregation: 'trimmed-mean',
-      accuracy: { mean: 0.123, worst: 0.1 },
-    })
-    // Tables of version 1 lack what came later.
-    delete first.config.version
-    delete first.defaults
-    delete first.config.evaluateBetweenRounds
-    await writeFile(out, JSON.stringify(first))
+    // A table of version 1 has old names, and names no version.
+    const { robustAggregation, ...cell } = first.cells[0]
+    const { dirichletGroups, testSplit, interimTestImages, version, ...config } = first.config
+    const cells = [
+      { ...cell, defence: 'none' },
+      { ...cell, defence: 'trimmed-mean', accuracy: { mean: 0.123, worst: 0.1 } },
+      { ...cell, defence: 'none', attack: 'wrong-labels', attackers: 1 },
+    ]
+    await writeFile(out, JSON.stringify({ schema: first.schema, config, cells }))
     const table = await lab(
       '--attackers',
       '1',
       '--attacks',
       'nan',
-      '--defences',
+      '--aggregators',
       'none,trimmed-mean',
       '--out',
       out,
@@ -58,7 +56,13 @@ it('fills the table run by run, and reuses the results in its file', {
     expect(table).toMatch(
       /\| D-SUM \| none \| 0 \| 99 % \| 12 % \|\n\| D-SUM \| nan \| 1 \| \d+ % \| \d+ % \|/,
     )
-    expect(JSON.parse(await readFile(out, 'utf8')).defaults, 'its runs keep their meaning').toBe(1)
+    const continued = JSON.parse(await readFile(out, 'utf8'))
+    expect(continued.startVersion, 'its runs keep their meaning').toBe(1)
+    expect(continued.cells[2]).toMatchObject({ robustAggregation: 'none', attack: 'label-flip' })
+
+    await lab('--attackers', '0', '--aggregators', 'none', '--workers', '11', '--out', out)
+    expect(JSON.parse(await readFile(out, 'utf8')).config.dirichletGroups).toBe('balanced')
+    expect(JSON.parse(await readFile(path.join(folder, 'table-1.json'), 'utf8'))).toEqual(continued)
   } finally {
     await rm(folder, { recursive: true })
   }
@@ -68,7 +72,7 @@ it('reports invalid settings before the first run starts', async () => {
   await expect(lab('--attackers', '2')).rejects.toThrow(
     /attackers: got 2; allowed: fewer than half of the 3 workers/,
   )
-  await expect(lab('--defences', 'krum')).rejects.toThrow(
+  await expect(lab('--aggregators', 'krum')).rejects.toThrow(
     /robustAggregation: got "krum"; allowed here: none, .* A worker combines 3 vectors/,
   )
   await expect(lab('--attackers', 'some')).rejects.toThrow(

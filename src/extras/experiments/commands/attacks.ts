@@ -5,7 +5,8 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { existsSync, statSync } from 'node:fs'
+import { readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
 import { Command, Option } from 'commander'
 import {
@@ -27,21 +28,25 @@ import {
   algorithms,
   attackNames,
   type Backend,
+  CONFIG_VERSION,
   chooseBackend,
   findAlgorithm,
-  isSameConfig,
+  findDifferingPaths,
   LabError,
   openBackend,
+  parseChoices,
   type RunConfig,
   readPastConfig,
   resolveConfig,
   resolveStored,
   robustAggregationNames,
+  type SettingValues,
   type StoredConfig,
   topologyNames,
   toStoredConfig,
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../../own-data/loader/index.ts'
+import { renameSettings } from '../sweep/migrate.ts'
 
 interface Flags extends Pick<RunConfig, 'topology' | 'attackers' | 'workers' | 'steps' | 'seed'> {
   algorithms: string[]
@@ -65,11 +70,8 @@ interface AttackTable {
   schema: 'tabswarm/attacks/1'
   /** the settings that all runs share */
   config: StoredConfig
-  /**
-   * The version of the algorithms' default settings. It is missing in tables from releases up to
-   * 2026-12-21, which have version 1.
-   */
-  defaults?: number
+  /** the version with which the table began, whose defaults all its cells have */
+  startVersion: number
   cells: AttackedRun[]
 }
 
@@ -147,18 +149,19 @@ export function attacksCommand(): Command {
     )
   return command.action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
-    const config = resolveStored({ ...sharedSettings, topology, workers, steps, seed }).config
-    const earlierTable = await readEarlierTable(flags.out, config)
+    const choices = { ...sharedSettings, topology, workers, steps, seed }
+    const earlierTable = await readEarlierTable(flags.out, choices)
+    const table: AttackTable = earlierTable ?? {
+      schema: SCHEMA,
+      config: toStoredConfig(resolveConfig(choices).config),
+      startVersion: CONFIG_VERSION,
+      cells: [],
+    }
     const plannedCells = listCells(flags)
     // Refuses settings that cannot run before the first run begins.
-    for (const cell of plannedCells) resolveCellConfig(config, cell)
+    for (const cell of plannedCells) resolveCellConfig(table, cell)
     await makeResultsFolder(path.dirname(flags.out))
-    const cells = earlierTable?.cells ?? []
-    const table: AttackTable = {
-      schema: SCHEMA,
-      config: toStoredConfig(config),
-      cells,
-    }
+    if (!earlierTable) await moveAside(flags.out)
     const signal = createInterruptSignal()
     const backend = await openBackend(await chooseBackend('simd'))
     const progress = createProgressLine('attacks')
@@ -169,7 +172,7 @@ export function attacksCommand(): Command {
         i / plannedCells.length,
         `${i + 1} of ${plannedCells.length}: ${describeCell(cell)}`,
       )
-      const accuracy = await measureAccuracy(resolveCellConfig(config, cell), backend, signal)
+      const accuracy = await measureAccuracy(resolveCellConfig(table, cell), backend, signal)
       if (signal.aborted) break
       table.cells.push({ ...cell, accuracy })
       await writeFileAtomically(flags.out, formatJsonFile(table))
@@ -207,13 +210,14 @@ function listCells({ algorithms, attacks, aggregators, attackers }: Flags): Plan
  * attackers
  */
 function resolveCellConfig(
-  config: RunConfig,
+  { config, startVersion }: AttackTable,
   { algorithm, robustAggregation, attack, attackers }: PlannedCell,
 ): RunConfig {
   // `byzantineBound` is left out, so that it is resolved anew for each cell.
   const { byzantineBound, ...shared } = config
-  return resolveConfig({
+  return resolveStored({
     ...shared,
+    version: startVersion,
     algorithm,
     robustAggregation,
     attack,
@@ -222,18 +226,40 @@ function resolveCellConfig(
 }
 
 /**
- * Reads the table that an earlier command has written with the same settings; null if there is
- * none.
+ * Reads the table that an earlier command has written with these choices; null if there is none.
+ * It keeps its other settings, so that its cells stay comparable.
  */
-async function readEarlierTable(file: string, config: RunConfig): Promise<AttackTable | null> {
-  const text = await readFile(file, 'utf8').catch(() => null)
-  if (text === null) return null
+async function readEarlierTable(file: string, choices: SettingValues): Promise<AttackTable | null> {
   try {
-    const table = JSON.parse(text) as AttackTable
-    return isSameConfig(readPastConfig(table.config), config) ? table : null
+    const table = migrateAttackTable(JSON.parse(await readFile(file, 'utf8')))
+    const changedPaths = findDifferingPaths(choices, parseChoices(table.config))
+    return changedPaths.length === 0 ? table : null
   } catch {
     return null
   }
+}
+
+/** Up to version 10, cells had old names, and `startVersion` was `defaults`, or missing for 1. */
+function migrateAttackTable(stored: AttackTable & { defaults?: number }): AttackTable {
+  const { config, startVersion = stored.defaults ?? 1, cells } = stored
+  const { earlierTrainer, ...settings } = readPastConfig(config)
+  return {
+    schema: SCHEMA,
+    config: toStoredConfig(settings),
+    startVersion,
+    cells: cells.map(renameSettings),
+  }
+}
+
+/** Gives a file that a new table would overwrite another name. */
+async function moveAside(file: string): Promise<void> {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return
+  const { dir, name, ext } = path.parse(file)
+  const getNewPath = (number: number) => path.join(dir, `${name}-${number}${ext}`)
+  let number = 1
+  while (existsSync(getNewPath(number))) number++
+  await rename(file, getNewPath(number))
+  process.stderr.write(`${file} had other settings, and is now ${getNewPath(number)}\n`)
 }
 
 async function measureAccuracy(
