@@ -39,8 +39,8 @@ interface Flags {
 
 /**
  * The exit code for each outcome of a check. A record is "reproduced" if accuracy and bytes match,
- * but the hash cannot match because the backend or the copy of the data set differs. Code 1 is
- * taken: every command uses it for input that cannot be read or run.
+ * but the hash cannot match because the backend, the trainer or the copy of the data set
+ * differs. Code 1 is taken: every command uses it for input that cannot be read or run.
  */
 const exitCodes = { holds: 0, fails: 2, reproduced: 3 } satisfies Record<Verdict['status'], number>
 
@@ -65,7 +65,7 @@ export function recordCommand(extras: Extras): Command {
     .option('--markdown', 'print the leaderboard of the records in this folder, as Markdown')
     .addHelpText(
       'after',
-      '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 accuracy and bytes are reproduced, with another copy of the data set or another backend, which give another hash.',
+      '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 accuracy and bytes are reproduced, but another copy of the data set, another backend or an earlier trainer gave another hash.',
     )
     .action(async (target: string, flags: Flags) => {
       if (flags.markdown) process.stdout.write(await formatLeaderboard(target))
@@ -139,7 +139,8 @@ async function repeatRecord(
   flags: { out: string; threads?: number },
   backend: string = record.config.backend,
 ): Promise<Verdict> {
-  const config = parseRunConfig({ ...record.config, backend })
+  // The repetition is a new run, which today's trainer computes from its first step.
+  const config = parseRunConfig({ ...record.config, backend, earlierTrainer: undefined })
   await makeResultsFolder(flags.out)
   const dataSha256 = await hashRecordData(record)
   if (dataSha256 !== record.dataSha256)

@@ -74,14 +74,14 @@ const escapeMarkdown = (text: string) =>
 function formatEntryCells({
   name,
   by,
-  config: { algorithm, model },
+  config: { algorithm, model, earlierTrainer },
   result,
 }: LeaderboardEntry): string[] {
   const algorithmTitle =
     readRuleName(String(algorithm.rule ?? '')).trim() ||
     (findAlgorithm(algorithm)?.title ?? algorithm.id)
   return [
-    `[${escapeMarkdown(algorithmTitle)}](${encodeURIComponent(name)})`,
+    `[${escapeMarkdown(algorithmTitle)}](${encodeURIComponent(name)})${earlierTrainer ? ' †' : ''}`,
     model,
     Math.round(result.bytes / 1e6).toLocaleString('en-US'),
     result.images.toLocaleString('en-US'),
@@ -135,6 +135,6 @@ The dashboard exports and opens entries too. The first columns give an entry's p
 
 ${rows.length > 0 ? formatMarkdownTable(header, rows, { isAligned: false }) : 'No entry yet.'}
 
-[Few bytes](../docs/cifar10.md#few-bytes) explains the entries with Muon. The others are barely tuned, have a larger model with GroupNorm, and send 32-bit values without compressing the downlink, so the table does not compare algorithms. All were made with [a copy of CIFAR-10](../docs/cifar10.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
+[Few bytes](../docs/cifar10.md#few-bytes) explains the entries with Muon. The others are barely tuned, have a larger model with GroupNorm, and send 32-bit values without compressing the downlink, so the table does not compare algorithms. All were made with [a copy of CIFAR-10](../docs/cifar10.md#the-copy-of-cifar-10) that differs from the official files. With those, on a GPU (\`--backend wgsl\`), or for an entry that an earlier trainer made (†), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
 `
 }

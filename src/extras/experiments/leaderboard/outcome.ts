@@ -185,8 +185,8 @@ export interface RunRecord {
 
 export interface Verdict {
   /**
-   * `reproduced` means that accuracy and bytes match, while another copy of the data set or another
-   * backend has given another hash.
+   * `reproduced` means that accuracy and bytes match, while another copy of the data set, another
+   * backend or another trainer has given another hash.
    */
   status: 'holds' | 'fails' | 'reproduced'
   text: string
@@ -245,6 +245,7 @@ export function compareWithRecord(
   const changedConditions = [
     ...(repetition.dataSha256 === record.dataSha256 ? [] : [`another copy of ${config.dataset}`]),
     ...(backend === config.backend ? [] : [`the backend ${backend}`]),
+    ...(config.earlierTrainer ? ['today’s trainer instead of the record’s earlier trainer'] : []),
   ]
   if (changedConditions.length === 0) return { status: 'fails', text: FAILURE_TEXT, differences }
   // The 1e-9 keeps rounding errors from failing an accuracy that lies exactly at the limit.

@@ -11,6 +11,7 @@ import {
   isPublishedDatasetName,
   type OpenDataset,
   quoteValue,
+  readPastConfig,
   resolveStored,
   toConfigIssue,
   toStoredConfig,
@@ -67,10 +68,11 @@ export function readRecord(json: unknown): RunRecord {
     throw new ConfigError(
       error.issues.map((issue) => toConfigIssue(issue.path.join('.') || 'record', issue)),
     )
-  const config = resolveStored(data.config).config
+  const { config } = resolveStored(data.config)
   const issues = listIrreproducibleSettings(config)
   if (issues.length > 0) throw new ConfigError(issues)
-  return { ...data, config }
+  const { earlierTrainer } = readPastConfig(data.config)
+  return { ...data, config: { ...config, ...(earlierTrainer && { earlierTrainer }) } }
 }
 
 const toRecordFile = ({ by, result, dataSha256, config }: RunRecord) => ({

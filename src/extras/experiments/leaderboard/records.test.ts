@@ -95,6 +95,20 @@ describe('a record', () => {
     })
   })
 
+  it('says that an earlier trainer has made it, if that changes its bits', () => {
+    const file = JSON.parse(formatRecord(record))
+    const readAsVersion6 = (changes: object) =>
+      readRecord({ ...file, config: { ...file.config, ...changes, version: 6 } })
+    const repetition = { ...record, result: { ...record.result, parametersSha256: 'b'.repeat(64) } }
+    expect(compareWithRecord(readAsVersion6({}), repetition).status).toBe('fails')
+    const withAdamW = readAsVersion6({ algorithm: 'd-psgd', optimizer: 'adamw' })
+    expect(compareWithRecord(withAdamW, repetition)).toMatchObject({
+      status: 'reproduced',
+      text: expect.stringContaining('earlier trainer'),
+    })
+    expect(readRecord(JSON.parse(formatRecord(withAdamW))).config.earlierTrainer).toBe(true)
+  })
+
   it.each([
     [{ dataSha256: 'a'.repeat(64) }, 'another copy of shapes10'],
     [{ backend: 'wgsl' }, 'the backend wgsl'],
@@ -241,7 +255,7 @@ describe('the tables', () => {
     ['testTimeAugmentation', 6],
     ['seed', 1],
     ['participation', 0.5],
-    ['startFrom', 'photos'],
+    ['startFrom', 'backbone'],
     ['backend', 'fma'],
   ])('refuse an easier task by %s %s', (field, value) => {
     expect(broken({ [field]: value })).toEqual([

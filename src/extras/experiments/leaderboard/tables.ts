@@ -25,8 +25,8 @@ export const TARGET_ACCURACY = 0.8
 
 /**
  * The settings that all entries must have. They include the seed, because it determines the shards,
- * and some partitions are easier than others. `dirichletGroups` says how the shards are drawn from the
- * seed.
+ * and some partitions are easier than others. `dirichletGroups` says how the shards are drawn from
+ * the seed.
  */
 export const TASK = {
   dataset: 'cifar10',
@@ -84,7 +84,7 @@ const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
     'horizontalFlip',
   ] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
-  'splitLocalTests',
+  ...(['splitLocalTests', 'interimTestImages'] as const),
   ...(['backend', 'preferInt16'] as const),
 ]
 
