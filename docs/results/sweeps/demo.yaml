@@ -1,5 +1,4 @@
 # Tunes the papers' algorithms for the demo, in which they take three times GT-Muon's 48 steps.
-defaults: 9
 base:
   recipe: demo
   steps: 144

@@ -1,6 +1,5 @@
 # The runs of the lesson "Compression and error feedback".
 # The lesson takes the seed with the median difference between GMC and DGC without masking.
-defaults: 6
 base:
   model: cnn-tiny
   workers: 4
@@ -9,6 +8,7 @@ base:
   batchSize: 8
   steps: 300
   evaluateEvery: 30
+  evaluateBetweenRounds: false
   augment: false
   alpha: 0.1
   backend: simd

@@ -1,7 +1,6 @@
-# The lesson "Label skew and its cure" on the built-in images. With eight workers
-# (lesson-label-skew.yaml), a tuned D-SUM loses too little to skew for any cure to show.
+# The lesson "Label skew and its cure" on the built-in images. With eight workers,
+# a tuned D-SUM loses too little to skew for any cure to show.
 # The lesson takes the seed with the median gain of QG-GUTm over D-SUM at alpha 0.1.
-defaults: 6
 base:
   trainImages: 4000
   testImages: 500
@@ -10,8 +9,10 @@ base:
   model: cnn-tiny
   topology: ring
   workers: 16
+  dirichletGroups: tens
   batchSize: 8
   evaluateEvery: 0
+  evaluateBetweenRounds: false
   schedule: linear
   augment: false
   backend: simd

@@ -1,6 +1,5 @@
 # The runs of the lesson "Label skew and its cure".
 # The lesson takes the seed with the median gain of QG-GUTm over D-SUM at alpha 0.1.
-defaults: 6
 base:
   dataset: cifar10
   trainImages: 20000
@@ -12,6 +11,7 @@ base:
   workers: 8
   batchSize: 16
   evaluateEvery: 0
+  evaluateBetweenRounds: false
   schedule: linear
   augment: false
   backend: simd

@@ -1,5 +1,4 @@
 # GT-DSUM with and without gradient tracking, on a graph that mixes slowly, and with two classes for each worker.
-defaults: 8
 base:
   dataset: cifar10
   trainImages: 50000
@@ -13,6 +12,7 @@ base:
   algorithm.localSteps: 1
   epochs: 30
   evaluateEvery: 1950
+  evaluateBetweenRounds: false
   evaluateAveraged: always
   ownModelTests: 0
   backend: int16

@@ -4,7 +4,8 @@ base:
   model: cnn-tiny
   workers: 4
   alpha: 0.1
-  evaluateBetweenRounds: true
+  trainImages: 10000
+  testImages: 500
 axes:
   algorithm: [d-sum, qg-gutm]
   seed: 42-46

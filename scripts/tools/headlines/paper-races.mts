@@ -49,7 +49,7 @@ export function findMedianSeed(
 }
 
 const changeConfig = (config: RunConfig, changes: Partial<RunConfig>) =>
-  toStoredConfig(parseRunConfig({ ...config, ...changes }))
+  toStoredConfig(parseRunConfig({ ...config, ...changes, earlierTrainer: undefined }))
 
 function planSpeedupRace(scale: Scale): Race {
   const results = readResults(prSgd, scale)

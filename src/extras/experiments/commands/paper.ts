@@ -198,7 +198,7 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
       : ''
   const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${initialCount} --max-seeds ${maxCount} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
   for (;;) {
-    const knownRuns = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
+    const knownRuns = knownFolder ? await readKnownRuns(knownFolder, claim, scale) : []
     const plan = planSelectedRuns(claim, scale, {
       seeds: seedCounts,
       only: rowFilter,
@@ -212,7 +212,9 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
       resumeCommand,
       signal,
     })
-    if (knownFolder) await writeKnownSummary(knownFolder, summary)
+    // The known runs are read again, because another process may have added some meanwhile.
+    if (knownFolder)
+      await writeKnownSummary(knownFolder, summary, await readKnownRuns(knownFolder, claim, scale))
     const { comparisonResults, speedups, verdict } = evaluateClaim(claim, summary)
     if (!signal.aborted && seedCounts.addSeeds(comparisonResults, summary.table)) continue
     const details = claim.benchmark

@@ -56,7 +56,7 @@ const runs = plan.rows[0].candidates[0].runs.map(
 )
 const summaryOf = (done: typeof runs): SweepSummary => ({
   schema: 'tabswarm/sweep/1',
-  name: 'small',
+  name: 'pfl-cifar10-full',
   status: 'stopped',
   runCount: 2,
   expectedEnd: null,
@@ -65,13 +65,17 @@ const summaryOf = (done: typeof runs): SweepSummary => ({
   runs: done,
 })
 
+const readKnown = () => readKnownRuns(folder, pflCifar10, 'full')
+const writeKnown = async (summary: SweepSummary) =>
+  writeKnownSummary(folder, summary, await readKnown())
+
 it('keeps finished runs in a small file without machine names, and never drops one', async () => {
-  expect(await readKnownRuns(folder, 'small')).toEqual([])
-  await writeKnownSummary(folder, summaryOf(runs))
-  await writeKnownSummary(folder, summaryOf(runs.slice(1)))
-  const kept = await readKnownRuns(folder, 'small')
+  expect(await readKnown()).toEqual([])
+  await writeKnown(summaryOf(runs))
+  await writeKnown(summaryOf(runs.slice(1)))
+  const kept = await readKnown()
   expect(kept.map(({ key }) => key).sort()).toEqual(runs.map(({ key }) => key).sort())
-  const text = await readFile(path.join(folder, 'small.json'), 'utf8')
+  const text = await readFile(path.join(folder, 'pfl-cifar10-full.json'), 'utf8')
   expect(text).not.toContain('a-private-name')
   expect(text.split('\n')).toHaveLength(runs.length + 3)
 })
@@ -83,13 +87,15 @@ it('keeps the trials of a row while other rows are computed', async () => {
     purpose: 'trial',
     settings: { algorithm: 'gmc' },
   } as const
-  await writeKnownSummary(folder, summaryOf([trial]))
-  await writeKnownSummary(folder, summaryOf(runs))
-  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual([
+  await writeKnown(summaryOf([trial]))
+  await writeKnown(summaryOf(runs))
+  expect((await readKnown()).map(({ key }) => key)).toEqual([
     ...runs.map(({ key }) => key),
     'trial',
   ])
-  expect(JSON.parse(await readFile(path.join(folder, 'small.json'), 'utf8')).runCount).toBe(3)
+  expect(
+    JSON.parse(await readFile(path.join(folder, 'pfl-cifar10-full.json'), 'utf8')).runCount,
+  ).toBe(3)
 })
 
 it('a sweep does not recompute runs whose results are stored', async () => {
@@ -112,7 +118,7 @@ it('a sweep does not recompute runs whose results are stored', async () => {
 })
 
 it('all rows keep their runs, also with more seeds than the command allows', async () => {
-  const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'main-models-full')
+  const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), mainModels, 'full')
   const { rows } = planSelectedRuns(mainModels, 'full', {
     seeds: new SeedCounts(1, 1),
     only: parseRowFilter('algorithm=gt-muon'),
@@ -126,7 +132,7 @@ it('all rows keep their runs, also with more seeds than the command allows', asy
 })
 
 it('a run counts for its own row alone, not for one with fewer settings', async () => {
-  const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'pfl-cifar10-full')
+  const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), pflCifar10, 'full')
   const known = [{ ...run, settings: { partition: 'dirichlet', clientClipNorm: 10, seed: 1 } }]
   const { rows } = planSelectedRuns(pflCifar10, 'full', {
     seeds: new SeedCounts(1, 1),

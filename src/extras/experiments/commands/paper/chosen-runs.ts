@@ -11,10 +11,11 @@ import { InvalidArgumentError } from 'commander'
 import { writeFileAtomically } from '../../../../cli/runs/results.ts'
 import { describeAllowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
+import { migrateRunKeys } from '../../sweep/former-keys.ts'
 import { findRunRow, matchesRow } from '../../sweep/rows.ts'
 import { readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { listSettingNames } from '../../sweep/table.ts'
-import { type Claim, planClaim, type Scale } from './claim.ts'
+import { type Claim, getSweepName, planClaim, type Scale } from './claim.ts'
 import type { ComparisonResult } from './verdict.ts'
 
 /**
@@ -136,10 +137,18 @@ export function planSelectedRuns(
 
 const getSummaryPath = (folder: string, sweep: string) => path.join(folder, `${sweep}.json`)
 
-/** Reads the finished runs of a sweep from a folder of small summaries. */
-export async function readKnownRuns(folder: string, sweep: string): Promise<SweepSummary['runs']> {
-  const text = await readFile(getSummaryPath(folder, sweep), 'utf8').catch(() => null)
-  return text === null ? [] : readSweepSummary(text).runs
+/** Reads the finished runs of a claim's sweep from a folder of small summaries. */
+export async function readKnownRuns(
+  folder: string,
+  claim: Claim,
+  scale: Scale,
+): Promise<SweepSummary['runs']> {
+  const file = getSummaryPath(folder, getSweepName(claim, scale))
+  const text = await readFile(file, 'utf8').catch(() => null)
+  if (text === null) return []
+  const { runs } = readSweepSummary(text)
+  const seedCount = new Set(runs.map(({ settings }) => settings.seed)).size
+  return migrateRunKeys(runs, planClaim(claim, scale, Math.max(1, seedCount)))
 }
 
 /**
@@ -147,8 +156,11 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
  * It leaves out names of machines, and curves that have only their last point. It never drops a
  * known run.
  */
-export async function writeKnownSummary(folder: string, summary: SweepSummary): Promise<void> {
-  const knownRuns = await readKnownRuns(folder, summary.name)
+export async function writeKnownSummary(
+  folder: string,
+  summary: SweepSummary,
+  knownRuns: SweepSummary['runs'],
+): Promise<void> {
   const endedRuns = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
   // Known runs that this sweep lacks are kept: trials of rows that `--only` has left out, and runs
   // of an earlier design of the claim.

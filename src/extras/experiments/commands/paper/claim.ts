@@ -4,7 +4,9 @@
  * with several seeds.
  */
 
+import { CONFIG_VERSION } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
+import { withFixedGrids } from '../../sweep/growing-grid.ts'
 import { planSweep } from '../../sweep/plan.ts'
 import type { SweepPlan, TuningCandidate } from '../../sweep/plan-types.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
@@ -51,8 +53,8 @@ export interface Sweep {
   trialLength?: number
   /** If this is set, the trial that first reaches this loss wins, and not the most accurate one. */
   targetLoss?: number
-  /** the version of the default settings */
-  defaults?: number
+  /** whether tuning tries only these values, even if the best lies at an edge */
+  hasFixedGrid?: true
   /** the most seeds that its rows get */
   maxSeeds?: number
 }
@@ -151,11 +153,7 @@ export type Verdict = 'holds' | 'does not hold' | 'not decided'
 export const listClaimScales = ({ sweeps }: Claim): Scale[] =>
   scales.filter((scale) => sweeps[scale])
 
-/**
- * The version of the defaults with which the claims' stored results were made. A claim that needs
- * later ones names them.
- */
-const DEFAULTS_VERSION = 1
+export const getSweepName = ({ name }: Claim, scale: Scale): string => `${name}-${scale}`
 
 /**
  * Plans all runs that test a claim.
@@ -173,8 +171,8 @@ export function planClaim(
   const plans = (sweeps[scale] ?? []).map((sweep) => planSweepOfClaim(name, sweep, seeds))
   const rows = plans.flatMap(({ rows }) => rows)
   return {
-    defaults: plans.at(0)?.defaults ?? DEFAULTS_VERSION,
-    name: `${name}-${scale}`,
+    name: getSweepName(claim, scale),
+    start: { version: CONFIG_VERSION },
     rows: rows
       .filter(({ settings }) => countRowSeeds(settings) > 0)
       .map((row) => ({
@@ -187,10 +185,11 @@ export function planClaim(
 }
 
 function planSweepOfClaim(name: string, sweep: Sweep, seeds: number[]): SweepPlan {
-  const { axes, tune = {}, maxSeeds, targetLoss, ...otherFields } = sweep
+  const { axes, tune = {}, maxSeeds, targetLoss, hasFixedGrid, ...otherFields } = sweep
   const seed = seeds.slice(0, maxSeeds)
-  const file = { defaults: DEFAULTS_VERSION, ...otherFields, axes: { ...axes, seed }, tune }
-  const plan = planSweep(readSweep(name, JSON.stringify(file)))
+  const file = { version: CONFIG_VERSION, ...otherFields, axes: { ...axes, seed }, tune }
+  const growingPlan = planSweep(readSweep(name, JSON.stringify(file)))
+  const plan = hasFixedGrid ? withFixedGrids(growingPlan) : growingPlan
   return { ...plan, rows: plan.rows.map((row) => ({ ...row, targetLoss })) }
 }
 
@@ -213,6 +212,20 @@ function limitSeeds(
   }
 }
 
+/** Turns off what the recipe of a ResNet adds to the training that the papers describe. */
+export const withoutModelRecipe = {
+  whitening: false,
+  identityInit: false,
+  labelSmoothing: 0,
+  freezeBatchNorm: 0,
+  calibrationImages: 0,
+  clipNorm: 0,
+  weightDecay: 0.0001,
+  cropPadding: 4,
+  paddingMode: 'black',
+  horizontalFlip: 'random',
+}
+
 /** The shared settings of runs on CIFAR-10, for each scale. */
 export const minutesBase = {
   dataset: 'cifar10',
@@ -220,12 +233,16 @@ export const minutesBase = {
   trainImages: 50_000,
   testImages: 2_000,
   evaluateEvery: 0,
+  evaluateBetweenRounds: false,
   workers: 8,
 }
 export const nightBase = { ...minutesBase, testImages: 5_000 }
 export const fullBase = {
   ...minutesBase,
+  ...withoutModelRecipe,
   testImages: 10_000,
+  ownModelTests: 0,
+  splitLocalTests: false,
   evaluateEvery: 3_900,
   batchSize: 16,
   epochs: 200,
@@ -239,7 +256,6 @@ export const fullBase = {
 export const startPageRun = { recipe: 'cifar10-resnet20' }
 
 export const sweepStartPageRun = (axes: Sweep['axes'], base: Sweep['base'] = {}): Sweep => ({
-  defaults: 9,
   base: { ...base, backend: 'int16' },
   axes: { ...startPageRun, ...axes },
 })

@@ -60,10 +60,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
     'has at scale %s exactly the rows that its comparisons and published results need, and all runs in docs/results',
     async (scale) => {
       const { keys, rows, comparisons, speedups, published, seeds } = made(scale)
-      const known = await readKnownRuns(
-        path.join(projectFolder, 'docs/results'),
-        `${claim.name}-${scale}`,
-      )
+      const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), claim, scale)
       expect(
         known.filter(({ key, settings }) => seeds.includes(settings.seed) && !keys.includes(key)),
       ).toEqual([])
@@ -268,10 +265,8 @@ it('the full runs of UMP train as on the start page, and test local models right
   const claim = claims.find(({ name }) => name === 'ump') ?? expect.fail()
   const [{ candidates }] = planClaim(claim, 'night', 1).rows
   const { config } = candidates[0].runs[0]
-  // Trainer versions 8 and 9 differ only in their evaluations.
-  const { evaluateEvery, evaluateAveraged, ownModelTests, backend, trainerVersion } = config
-  expect(trainerVersion).toBe(8)
-  const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend, trainerVersion }
+  const { evaluateEvery, evaluateAveraged, ownModelTests, backend } = config
+  const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend }
   const onStartPage = parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id: 'gt-dsum' } })
   expect(config).toEqual({ ...onStartPage, ...measuring, preferInt16: config.preferInt16 })
   const lastGossip = config.steps - (config.steps % stepsPerRound(config))

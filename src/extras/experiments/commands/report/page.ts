@@ -19,6 +19,7 @@ import {
   type Method,
   type MethodFigure,
 } from '../../figures/methods.ts'
+import { migrateRunKeys } from '../../sweep/former-keys.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
@@ -29,7 +30,7 @@ import {
   listSettingNames,
   type TableRow,
 } from '../../sweep/table.ts'
-import { listPossibleCandidates } from '../../sweep/tuning.ts'
+import { listPossibleRuns } from '../../sweep/tuning.ts'
 import {
   type Claim,
   getDefaultSeedCounts,
@@ -141,12 +142,13 @@ function buildSection(sweep: ReportedSweep): Section {
 
 /** Takes the configurations from the plan, for runs whose folders are missing. */
 function findPlannedConfigs(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
-  const resultKeys = new Set(
-    runs.filter(({ purpose }) => purpose === 'result').map(({ key }) => key),
-  )
-  const plannedRuns = listPossibleCandidates(plan).flatMap((candidate) => candidate.runs)
+  const results = runs.filter(({ purpose }) => purpose === 'result')
+  const configsByKey = new Map(listPossibleRuns(plan).map(({ key, config }) => [key, config]))
   return new Map(
-    plannedRuns.filter(({ key }) => resultKeys.has(key)).map(({ key, config }) => [key, config]),
+    migrateRunKeys(results, plan).flatMap(({ key }, i) => {
+      const config = configsByKey.get(key)
+      return config ? [[results[i].key, config] as const] : []
+    }),
   )
 }
 

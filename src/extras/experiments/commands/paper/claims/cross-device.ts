@@ -13,6 +13,7 @@ const sharedSettings: Sweep['base'] = {
   weightDecay: 0,
   augment: false,
   testImages: 10_000,
+  evaluateBetweenRounds: false,
 }
 
 /** benchmarks/image_classification/configs/baseline.yaml in apple/pfl-research. */

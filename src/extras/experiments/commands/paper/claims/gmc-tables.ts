@@ -100,11 +100,11 @@ const buildMinutesSweep = (partition: Partition, algorithm: Sweep['axes'][string
   },
   axes: { partition, algorithm },
   tune: { learningRate: [0.007, 0.02] },
+  hasFixedGrid: true,
 })
 
 /** The paper's eight workers, momentum and schedule, with the tiny CNN for about three epochs. */
 const buildNightSweep = (compression: Sweep['base'], axes: Sweep['axes']): Sweep => ({
-  defaults: 9,
   base: {
     ...minutesBase,
     testImages: 10_000,

@@ -5,7 +5,7 @@
  */
 
 import type { Claim } from '../claim.ts'
-import { buildFullGmcSweeps, minutesBase } from '../claim.ts'
+import { buildFullGmcSweeps, minutesBase, withoutModelRecipe } from '../claim.ts'
 
 const algorithmIds = ['gmc', 'gmc-server-momentum', 'gmc-lr-residual']
 
@@ -36,6 +36,7 @@ export const gmcVariants: Claim = {
       {
         base: {
           ...minutesBase,
+          ...withoutModelRecipe,
           model: 'resnet20-gn',
           trainImages: 10_000,
           batchSize: 4,

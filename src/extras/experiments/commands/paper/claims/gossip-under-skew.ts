@@ -4,10 +4,11 @@
  * as long as in the DPA paper, and `night` is shortened.
  */
 
-import type { Claim, RowSelector, Sweep } from '../claim.ts'
+import { type Claim, type RowSelector, type Sweep, withoutModelRecipe } from '../claim.ts'
 
 /** The settings of test.sh in github.com/Diyako754/DPA. */
 const base: Sweep['base'] = {
+  ...withoutModelRecipe,
   dataset: 'cifar10',
   model: 'resnet20-evonorm',
   trainImages: 50_000,
@@ -16,9 +17,11 @@ const base: Sweep['base'] = {
   workers: 16,
   topology: 'ring',
   alpha: 0.1,
+  dirichletGroups: 'tens',
   batchSize: 32,
   weightDecay: 0,
   evaluateEvery: 1_000,
+  evaluateBetweenRounds: false,
 }
 
 const baselines = [

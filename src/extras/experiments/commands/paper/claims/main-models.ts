@@ -13,7 +13,9 @@ const sharedSettings = {
   alpha: 0.1,
   backend: 'int16',
   workers: 4,
+  evaluateBetweenRounds: false,
   evaluateAveraged: 'always',
+  splitLocalTests: false,
 }
 /** Every row freezes and calibrates BatchNorm alike, whatever its recipe does. */
 const resnetSettings = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512 }
@@ -108,7 +110,6 @@ export const mainModels: Claim = {
   sweeps: {
     full: tasks.flatMap(({ model, partition, base, maxSeeds, rates }) =>
       rows.map((row) => ({
-        defaults: 7,
         base: {
           ...sharedSettings,
           ...base,

@@ -18,6 +18,7 @@ const baseSettings: Sweep['base'] = {
   batchSize: 64,
   weightDecay: 0.00001,
   evaluateEvery: 10,
+  evaluateBetweenRounds: false,
 }
 
 const withMomentum: Sweep['base'] = { ...baseSettings, learningRate: 0.01 }

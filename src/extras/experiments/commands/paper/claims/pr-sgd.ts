@@ -138,8 +138,6 @@ function listLearningRates({ task, workers }: Row): number[] {
 function toSweep(row: Row): Sweep {
   const { task, series, steps } = row
   return {
-    // The version of the default settings.
-    defaults: 9,
     base: {
       ...(series.partition === 'dirichlet' && { alpha: 0.1 }),
       dataset: task.dataset,
@@ -150,6 +148,7 @@ function toSweep(row: Row): Sweep {
       schedule: 'constant',
       steps,
       evaluateEvery: steps / EVALUATIONS_PER_RUN,
+      evaluateBetweenRounds: false,
       evaluateAveraged: 'always',
       ownModelTests: 1,
     },

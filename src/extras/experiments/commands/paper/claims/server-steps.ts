@@ -23,6 +23,7 @@ const base: Sweep['base'] = {
   rounds: 200,
   batchSize: 20,
   evaluateEvery: 0,
+  evaluateBetweenRounds: false,
 }
 
 const PUBLISHED_FEDAVG_ACCURACY = 72.8
@@ -60,12 +61,14 @@ export const serverSteps: Claim = {
           ],
         },
         tune: { learningRate: [0.02, 0.05, 0.1] },
+        hasFixedGrid: true,
       },
       // With FedAvgM's momentum of 0.9, the server's steps add up to ten times `serverLr`.
       {
         base,
         axes: { algorithm: 'fedavgm' },
         tune: { learningRate: [0.05, 0.1], 'algorithm.serverLr': [0.1, 0.3] },
+        hasFixedGrid: true,
       },
     ],
   },

@@ -81,6 +81,7 @@ const fullScaleSettings = {
   model: 'resnet20-gn',
   evaluateEvery: 970,
   workers: 16,
+  dirichletGroups: 'tens',
   batchSize: 32,
   schedule: 'step',
 }
