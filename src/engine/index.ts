@@ -371,6 +371,7 @@ export {
   CONFIG_VERSION,
   isConfigVersion,
   migrateProvenance,
+  migrateSettingNames,
   migrateSettings,
   migrateSweepSettings,
   readPastConfig,

@@ -129,6 +129,13 @@ export function readPastConfig(input: unknown): RunConfig {
   }
 }
 
+/** Migrates a list of the names of settings. The switches that versions once had are left out. */
+export function migrateSettingNames(names: readonly string[]): string[] {
+  return names
+    .filter((name) => !['trainerVersion', 'drawVersion', 'pipelineVersion'].includes(name))
+    .map((name) => renamedSettings.get(name) ?? name)
+}
+
 /**
  * Migrates a model's provenance, which is JSON. Its `split` says how the test examples were chosen.
  * Up to version 10, the user's own data was always drawn in groups of ten.
