@@ -1,7 +1,6 @@
 /*
  * Sets up a gradient inversion attack: computes the gradient of one image, applies a protection,
- * and attacks what others could observe. The protection 'masks' is secure aggregation, and 'noise'
- * is DP-SGD.
+ * and attacks what others could observe.
  */
 
 import {
@@ -22,12 +21,12 @@ import {
 import { createMemoryNetwork, Exchange } from '../../../p2p/index.ts'
 import { type InversionGuess, invertGradient } from './inversion.ts'
 
-export type Protection = 'none' | 'masks' | 'noise'
+export type Protection = 'none' | 'secure-aggregation' | 'dp'
 
 /** The number of workers whose gradients secure aggregation adds up. Each has a different image. */
 export const SECURE_AGGREGATION_WORKERS = 8
 /** The clipping norm and the noise multiplier, as the lab's form has them by default. */
-const DP_SGD_SETTINGS = { clip: 10, noise: 1 }
+const DP_SGD_SETTINGS = { dpClipNorm: 10, noiseMultiplier: 1 }
 
 const INITIAL_WEIGHTS_SEED = 42
 
@@ -90,22 +89,22 @@ async function computeObservedGradient(
     switch (protection) {
       case 'none':
         return await computeGradient(imageIndex)
-      case 'noise': {
-        const { clip, noise } = DP_SGD_SETTINGS
+      case 'dp': {
+        const { dpClipNorm, noiseMultiplier } = DP_SGD_SETTINGS
         await computeNoisyGradient(
           runner,
           weights,
           await loadSingleImageBatch(imageIndex),
           gradient,
           {
-            clip,
-            deviation: clip * noise,
+            clip: dpClipNorm,
+            deviation: dpClipNorm * noiseMultiplier,
             random: secretStream(),
           },
         )
         return await gradient.read()
       }
-      case 'masks': {
+      case 'secure-aggregation': {
         const gradients: Float32Array[] = []
         for (let worker = 0; worker < SECURE_AGGREGATION_WORKERS; worker++)
           gradients.push(await computeGradient(imageIndex + worker))

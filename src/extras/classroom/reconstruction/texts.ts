@@ -11,15 +11,14 @@ export const texts = {
   start: 'Reconstruct the picture',
   stop: 'Stop',
   protection: 'Protection',
-  protections: { none: 'None', masks: 'Masks', noise: 'Noise' } satisfies Record<
+  protections: { none: 'None', 'secure-aggregation': 'Masks', dp: 'Noise' } satisfies Record<
     Protection,
     string
   >,
   explained: {
     none: 'The gradient is sent as it is. The attack starts with random noise and changes it until it gives the same gradient.',
-    masks: `${SECURE_AGGREGATION_WORKERS} workers each learn from one picture, and hide their gradients behind masks that cancel out in the sum. Others only see that sum, in which ${SECURE_AGGREGATION_WORKERS} pictures are mixed.`,
-    noise:
-      'The gradient is clipped, and random noise is added before it leaves the device. Over many pictures the noise averages out, but a single picture disappears in it.',
+    'secure-aggregation': `${SECURE_AGGREGATION_WORKERS} workers each learn from one picture, and hide their gradients behind masks that cancel out in the sum. Others only see that sum, in which ${SECURE_AGGREGATION_WORKERS} pictures are mixed.`,
+    dp: 'The gradient is clipped, and random noise is added before it leaves the device. Over many pictures the noise averages out, but a single picture disappears in it.',
   } satisfies Record<Protection, string>,
   ready: 'Press the button to attack.',
   progress: (step: number, steps: number, similarity: number) =>
