@@ -8,7 +8,7 @@
 import type { LessonInput } from '../schema.ts'
 
 /** Sends 1 % of the entries. */
-export const compressor = { id: 'top-k', ratio: 0.01 }
+const compressor = { id: 'top-k', ratio: 0.01 }
 
 const dgc = { algorithm: { id: 'dgc', masking: false }, compressor }
 

@@ -3,16 +3,15 @@
  * *edition* that trains on CIFAR-10 instead of the built-in Shapes-10 data set.
  */
 
+import { CONFIG_VERSION } from '../../../../engine/index.ts'
 import { type Lesson, type LessonInput, parseLesson } from '../schema.ts'
 import { attackerLesson } from './attacker.ts'
 import { clientDriftLesson, clientDriftOnCifar } from './client-drift.ts'
 import { compressionLesson } from './compression.ts'
-import { legacyCompressionLesson } from './compression-1.ts'
 import { federatedAssignment } from './federated-assignment.ts'
 import { pretrainingLesson } from './good-start.ts'
 import { gossipLesson } from './gossip.ts'
 import { gradientTrackingLesson, gradientTrackingOnCifar } from './gradient-tracking.ts'
-import { legacyTrackingLessons } from './gradient-tracking-1.ts'
 import { inventGossipLesson } from './invent-gossip.ts'
 import { communicationCostLesson } from './megabyte.ts'
 import { faultInjectionLesson } from './misbehaving-tabs.ts'
@@ -24,7 +23,6 @@ import { personalizationLesson } from './personalization.ts'
 import { privacyLesson } from './privacy.ts'
 import { canaryLesson } from './secret.ts'
 import { labelSkewLesson, labelSkewOnCifar } from './skew-and-cure.ts'
-import { legacySkewLessons } from './skew-and-cure-1.ts'
 import { crossDeviceLesson } from './thousand-phones.ts'
 import { languageModelLesson } from './writing.ts'
 
@@ -56,8 +54,7 @@ const builtInLessons = [
 function parseOnDemand(lessons: readonly LessonInput[]): () => readonly Lesson[] {
   let parsedLessons: readonly Lesson[] | null = null
   return () => {
-    // Their texts describe results that were measured with the defaults of settings version 6.
-    parsedLessons ??= lessons.map((lesson) => parseLesson({ version: 6, ...lesson }))
+    parsedLessons ??= lessons.map((lesson) => parseLesson({ version: CONFIG_VERSION, ...lesson }))
     return parsedLessons
   }
 }
@@ -74,17 +71,19 @@ export const listCifarEditions = parseOnDemand([
   gradientTrackingOnCifar,
 ])
 
-/** Returns the lessons of earlier releases. No menu lists them, but links to them still work. */
-const listLegacyLessons = parseOnDemand([
-  ...legacyTrackingLessons,
-  legacyCompressionLesson,
-  ...legacySkewLessons,
+/** Other ids under which stored links open a lesson. */
+const idsByAlias = new Map([
+  ['compression-and-error-feedback', compressionLesson.id],
+  ['gradient-tracking', gradientTrackingLesson.id],
+  ['gradient-tracking-cifar10', gradientTrackingOnCifar.id],
+  ['label-skew-and-its-cure', labelSkewLesson.id],
+  ['label-skew-and-its-cure-cifar10', labelSkewOnCifar.id],
 ])
 
-export const findLesson = (id: string): Lesson | undefined =>
-  [...listLessons(), ...listCifarEditions(), ...listLegacyLessons()].find(
-    (lesson) => lesson.id === id,
-  )
+export function findLesson(idOrAlias: string): Lesson | undefined {
+  const id = idsByAlias.get(idOrAlias) ?? idOrAlias
+  return [...listLessons(), ...listCifarEditions()].find((lesson) => lesson.id === id)
+}
 
 /**
  * Returns the lesson's edition for CIFAR-10 if it has one and the data set is at hand, and

@@ -9,7 +9,6 @@ import {
   cardNames,
   estimateLessonMinutes,
   isAssignment,
-  type Lesson,
   listTrialConfigs,
   parseLesson,
 } from '../schema.ts'
@@ -104,29 +103,14 @@ it.each(listLessons())(
   },
 )
 
-it.each(['', '-cifar10'])(
-  'the tracking lesson%s has today’s GT-DSUM, and stored links keep theirs',
-  (edition) => {
-    const algorithmIn = (lesson?: Lesson) =>
-      lesson && listTrialConfigs(lesson, lesson.steps[1])[0].algorithm
-    expect(algorithmIn(findLesson(`gradient-tracking-2${edition}`))).toEqual(
-      parseRunConfig({ algorithm: { id: 'gt-dsum', localSteps: 6 } }).algorithm,
-    )
-    expect(algorithmIn(findLesson(`gradient-tracking${edition}`))).toMatchObject({
-      momentumChanges: 'each-step',
-    })
-  },
-)
-
 it.each([
-  ['label-skew-and-its-cure', 0.02],
-  ['label-skew-and-its-cure-cifar10', 0.02],
-  ['compression-and-error-feedback', 0.06],
-])('stored links to %s keep its seed and its learning rate', (id, learningRate) => {
-  const lesson = findLesson(id) ?? expect.fail()
-  for (const step of lesson.steps.slice(0, 3))
-    for (const config of listTrialConfigs(lesson, step))
-      expect(parseRunConfig(config)).toMatchObject({ seed: 42, learningRate })
+  ['gradient-tracking', 'gradient-tracking-2'],
+  ['gradient-tracking-cifar10', 'gradient-tracking-2-cifar10'],
+  ['label-skew-and-its-cure', 'label-skew-and-its-cure-2'],
+  ['label-skew-and-its-cure-cifar10', 'label-skew-and-its-cure-2-cifar10'],
+  ['compression-and-error-feedback', 'compression-and-error-feedback-2'],
+])('stored links to %s open %s', (alias, id) => {
+  expect(findLesson(alias)?.id).toBe(id)
 })
 
 it('the manual gives each lesson the minutes that the menu does', () => {

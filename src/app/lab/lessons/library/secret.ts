@@ -1,6 +1,5 @@
 /*
- * A lesson on how a language model memorizes a canary (the setting `secret`), and how DP-SGD
- * prevents it.
+ * A lesson on how a language model memorizes a canary, and how DP-SGD prevents it.
  * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
  * try, `watch` says what to look at, and `seen` reports the result that we measured. See
  * ../schema.ts for all fields.
