@@ -4,7 +4,7 @@
  * as one trial.
  */
 
-import type { RunConfig } from '../../../engine/index.ts'
+import { parseChoices, type RunConfig } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import { checkRunDraft } from '../run/check-run.ts'
@@ -63,7 +63,7 @@ export function computeLessonProgress(
    * tabs, it also ignores the number of workers, which depends on how many tabs are open.
    */
   const toComparisonKey = (config: RunConfig) =>
-    JSON.stringify({ ...config, seed: 0, workers: isSimulated ? config.workers : 0 })
+    JSON.stringify({ ...parseChoices(config), seed: 0, workers: isSimulated ? config.workers : 0 })
   const finishedKeys = new Set(
     storedRuns.filter(({ end }) => end === 'finished').map(({ config }) => toComparisonKey(config)),
   )

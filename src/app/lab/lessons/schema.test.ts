@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { parseRunConfig } from '../../../engine/index.ts'
+import { CONFIG_VERSION, parseRunConfig } from '../../../engine/index.ts'
 import { listTrialDrafts } from './position.ts'
 import { LessonError, listTrialConfigs, parseLesson } from './schema.ts'
 
 const lesson = {
+  version: CONFIG_VERSION,
   id: 'a-lesson',
   title: 'A lesson',
   summary: 'About something',
@@ -86,7 +87,7 @@ it('merges the settings of lesson, step and trial, with the trial taking precede
       },
     ],
   })
-  expect(listTrialConfigs({ version: 2, config }, steps[0])).toEqual([
+  expect(listTrialConfigs({ config }, steps[0])).toEqual([
     parseRunConfig({ alpha: 3, steps: 20, seed: 1, algorithm: { id: 'd-sum' } }),
   ])
   expect(
@@ -99,18 +100,76 @@ it('merges the settings of lesson, step and trial, with the trial taking precede
 
 it('gives a step without trials a configuration of its own', () => {
   const { config, steps } = parseLesson({ ...lesson, config: { alpha: 7 } })
-  expect(
-    listTrialConfigs({ version: 1, config }, steps[0]).map((part) => parseRunConfig(part).alpha),
-  ).toEqual([7])
+  expect(listTrialConfigs({ config }, steps[0]).map((part) => parseRunConfig(part).alpha)).toEqual([
+    7,
+  ])
 })
 
 it('takes numbers as people type them', () => {
-  const { version, config, steps } = parseLesson({
+  const { config, steps } = parseLesson({
     ...lesson,
     config: { learningRate: '0,005', algorithm: { id: 'gmc', beta: '0,5' } },
   })
-  expect(listTrialConfigs({ version, config }, steps[0])[0]).toMatchObject({
+  expect(listTrialConfigs({ config }, steps[0])[0]).toMatchObject({
     learningRate: 0.005,
     algorithm: { beta: 0.5 },
+  })
+})
+
+describe('a stored lesson', () => {
+  const withOldNames = {
+    ...lesson,
+    controls: ['defence', 'alpha', 'drawVersion'],
+    config: { shift: 'blur', algorithm: { id: 'fedavg' } },
+    steps: [
+      { ...lesson.steps[0], config: { defence: 'median' } },
+      {
+        ...lesson.steps[0],
+        trials: [
+          { label: 'Noise', config: { privacy: { id: 'noise', noise: '0,5' } } },
+          { label: 'Tracking', config: { shift: 'rotation', algorithm: { id: 'gt-dsum' } } },
+        ],
+      },
+    ],
+  }
+  const listConfigs = (input: unknown) => {
+    const parsed = parseLesson(input)
+    return parsed.steps.flatMap((step) => listTrialConfigs(parsed, step))
+  }
+
+  it.each([undefined, 2, 10])('of version %s keeps what its layers name', (version) => {
+    const stored = { ...withOldNames, version }
+    expect(parseLesson(stored)).toMatchObject({
+      version: CONFIG_VERSION,
+      controls: ['robustAggregation', 'alpha'],
+    })
+    expect(listConfigs(stored)).toMatchObject([
+      { featureSkew: 'blur', robustAggregation: 'median', algorithm: { id: 'fedavg' } },
+      { featureSkew: 'blur', privacy: { id: 'dp', noiseMultiplier: 0.5 } },
+      { featureSkew: 'rotation', algorithm: { id: 'gt-dsum' } },
+    ])
+  })
+
+  it('keeps the defaults of its version, and has today’s if it names none', () => {
+    const getTracking = (version?: number) => listConfigs({ ...withOldNames, version })[2].algorithm
+    expect(getTracking(2)).toMatchObject({ momentumChanges: 'each-step' })
+    expect(getTracking()).toEqual(parseRunConfig({ algorithm: { id: 'gt-dsum' } }).algorithm)
+  })
+
+  it('stays the same when it is stored again, as in a hand-in', () => {
+    const migrated = parseLesson({ ...withOldNames, version: 2 })
+    expect(parseLesson(JSON.parse(JSON.stringify(migrated)))).toEqual(migrated)
+  })
+
+  it('must not give a setting under two names', () => {
+    const config = { shift: 'blur', featureSkew: 'rotation' }
+    expect(issuesOf({ ...lesson, version: 10, config })[0].field).toBe('steps.0.config.shift')
+  })
+
+  it('of today’s version must have today’s names', () => {
+    expect(issuesOf(withOldNames)[0].field).toBe('controls.0')
+    expect(issuesOf({ ...lesson, config: { shift: 'blur' } })).toEqual([
+      { field: 'steps.0.config.shift', message: expect.stringContaining('featureSkew') },
+    ])
   })
 })

@@ -12,10 +12,13 @@ import {
   describeAllowedNames,
   isConfigVersion,
   isText,
+  migrateSettingNames,
+  migrateSettings,
   quoteValue,
   type RunConfig,
-  resolveStored,
+  resolveConfig,
   runConfigSchema,
+  type SettingValues,
   sum,
   truncateText,
 } from '../../../engine/index.ts'
@@ -133,17 +136,15 @@ const stepSchema = z.strictObject({
  * A lesson: steps of text beside the charts, each with configurations to try. It is plain data,
  * either in a file of the library or inside a link.
  */
-export const lessonSchema = z
+const lessonSchema = z
   .strictObject({
-    /**
-     * version of its settings; lessons of the first release (2026-12-20) lack it and have version 1
-     */
+    /** version of its settings; without one, it has today's defaults */
     version: z
       .custom<number>(
         isConfigVersion,
         `allowed: 0 to ${CONFIG_VERSION}; a newer Tabswarm has made the lesson, so update this one`,
       )
-      .default(1),
+      .optional(),
     /** the lesson's name in the URL */
     id: z
       .string()
@@ -182,7 +183,7 @@ export const lessonSchema = z
       }
     for (const { path, config } of iterateTrialSettings(lesson)) {
       try {
-        resolveStored(config)
+        resolveRun(migrateRun(config, lesson.version))
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error
         for (const { field, message } of error.issues)
@@ -243,34 +244,60 @@ export class LessonError extends Error {
 }
 
 /**
- * Fills in defaults and checks every configuration of the lesson. Throws LessonError, which names
- * the field, the value and what is allowed.
+ * Fills in defaults, migrates the lesson to today's version, and checks each of its configurations.
+ * Throws LessonError, which names the field, the value and what is allowed.
  */
 export function parseLesson(input: unknown): Lesson {
-  const result = lessonSchema.safeParse(input, { reportInput: true })
-  if (result.success) return result.data
+  const result = lessonSchema.safeParse(migrateControls(input), { reportInput: true })
+  if (result.success) return migrateRuns(result.data)
   throw new LessonError(result.error.issues.slice(0, MAX_ISSUES).map(describeIssue))
 }
 
-/** Returns the complete configuration of each trial of a step. The step begins with the first. */
-export const listTrialConfigs = (
-  lesson: Pick<Lesson, 'version' | 'config'>,
-  step: LessonStep,
-): RunConfig[] => mergeTrialSettings(lesson, step).map((settings) => resolveStored(settings).config)
-
-function mergeTrialSettings(
-  { version, config }: Pick<Lesson, 'version' | 'config'>,
-  step: LessonStep,
-): unknown[] {
-  const stepSettings = { version, ...config, ...step.config }
-  const trialSettings =
-    step.trials.length === 0
-      ? [stepSettings]
-      : step.trials.map((trial) => ({ ...stepSettings, ...trial.config }))
-  return trialSettings.map((config) => parseNumbersInSettings(config))
+/** Gives a stored lesson's controls today's names, which are the only ones that the schema knows. */
+function migrateControls(input: unknown): unknown {
+  const { version, controls } = Object(input)
+  if (version === CONFIG_VERSION || !Array.isArray(controls)) return input
+  return { ...Object(input), controls: migrateSettingNames(controls) }
 }
 
-function* iterateTrialSettings(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {
+/**
+ * Migrates the settings of a stored lesson. Which former defaults a run needs depends on all its
+ * layers together, so each run gets its settings whole, and the layers below it are emptied.
+ */
+function migrateRuns(lesson: Lesson): Lesson {
+  if (lesson.version === CONFIG_VERSION) return lesson
+  const steps = lesson.steps.map((step) => {
+    const runs = mergeTrialSettings(lesson, step).map((settings) =>
+      migrateRun(settings, lesson.version),
+    )
+    if (step.trials.length === 0) return { ...step, config: runs[0] }
+    const trials = step.trials.map((trial, i) => ({ ...trial, config: runs[i] }))
+    return { ...step, config: {}, trials }
+  })
+  return { ...lesson, version: CONFIG_VERSION, config: {}, steps }
+}
+
+function migrateRun(settings: SettingValues, version: number | undefined): SettingValues {
+  if (version === CONFIG_VERSION) return settings
+  return migrateSettings({ version, ...settings }, { parseValues: parseNumbers }).values
+}
+
+/** Returns the complete configuration of each trial of a step. The step begins with the first. */
+export const listTrialConfigs = (lesson: Pick<Lesson, 'config'>, step: LessonStep): RunConfig[] =>
+  mergeTrialSettings(lesson, step).map(resolveRun)
+
+function mergeTrialSettings({ config }: Pick<Lesson, 'config'>, step: LessonStep): SettingValues[] {
+  const stepSettings = { ...config, ...step.config }
+  if (step.trials.length === 0) return [stepSettings]
+  return step.trials.map((trial) => ({ ...stepSettings, ...trial.config }))
+}
+
+const resolveRun = (settings: SettingValues): RunConfig =>
+  resolveConfig(parseNumbers(settings)).config
+
+const parseNumbers = (settings: SettingValues) => parseNumbersInSettings(settings) as SettingValues
+
+function* iterateTrialSettings(lesson: Pick<Lesson, 'config' | 'steps'>) {
   for (const [i, step] of lesson.steps.entries())
     for (const [j, config] of mergeTrialSettings(lesson, step).entries()) {
       const hasTrials = step.trials.length > 0

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { browserStorage } from '../../../app/base/storage.ts'
 import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'
 import { listTrialConfigs } from '../../../app/lab/lessons/schema.ts'
-import { parseRunConfig } from '../../../engine/index.ts'
+import { CONFIG_VERSION, parseRunConfig } from '../../../engine/index.ts'
 import { type Composition, moveStep, toLessonInput, useComposition } from './composition.ts'
 
 const step = {
@@ -41,6 +41,7 @@ const composition: Composition = {
 it('becomes a lesson that fits a link and preserves every configuration, except that assignments run on the CPU', () => {
   const lesson = decodeLesson(encodeLesson(toLessonInput(composition)))
   expect(lesson).toMatchObject({
+    version: CONFIG_VERSION,
     id: 'gro-e-ma-2-teil',
     summary: composition.title,
     controls: ['alpha'],
@@ -58,19 +59,6 @@ it('becomes a lesson that fits a link and preserves every configuration, except 
     expect(listTrialConfigs(lesson, lesson.steps[i]).map(parseRunConfig)).toEqual(
       runs.map(({ config }) => ({ ...config, backend: 'simd' })),
     )
-})
-
-it('says the oldest version in which it means the same, so that earlier releases open it', () => {
-  const [first] = composition.steps
-  expect(toLessonInput({ ...composition, steps: [first] }).version).toBe(3)
-  const defended = { label: '', config: parseRunConfig({ robustAggregation: 'median' }) }
-  expect(
-    toLessonInput({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version,
-  ).toBe(4)
-  expect(
-    toLessonInput({ ...composition, steps: [{ ...first, questions: 'Why?' }] }).version,
-    'for the sake of their message',
-  ).toBe(4)
 })
 
 it('swaps neighboring steps, but not beyond the ends', () => {
@@ -95,20 +83,25 @@ it('asks for what is missing', () => {
   ).toThrow(/steps\.0\.trials\.0\.label/)
 })
 
-it('is kept by the browser, and read in whatever version it was kept', async () => {
-  const [first, second] = composition.steps
-  // Commit 41407ff stored configurations without a version.
-  const { questions, ...stored } = first
-  const kept = { state: { ...composition, steps: [{ ...stored, runs: second.runs }] }, version: 0 }
-  browserStorage.setItem('tabswarm-lesson', JSON.stringify(kept))
-  await useComposition.persist.rehydrate()
-  expect(useComposition.getState()).toEqual({
-    ...kept.state,
-    steps: [{ ...first, runs: second.runs }],
-  })
+it('is kept by the browser', async () => {
   useComposition.setState(composition)
+  const kept = browserStorage.getItem('tabswarm-lesson') ?? expect.fail()
+  useComposition.setState({ title: '', steps: [] })
+  browserStorage.setItem('tabswarm-lesson', kept)
   await useComposition.persist.rehydrate()
   expect(useComposition.getState()).toEqual(composition)
+})
+
+it('gets today’s names and trainer if an earlier release has stored it', async () => {
+  const config = { version: 6, shift: 'blur', optimizer: { id: 'adamw' } }
+  const steps = [{ ...step, runs: [{ label: '', config }] }]
+  const state = { ...composition, controls: ['shift', 'trainerVersion'], steps }
+  browserStorage.setItem('tabswarm-lesson', JSON.stringify({ state, version: 0 }))
+  await useComposition.persist.rehydrate()
+  const migrated = useComposition.getState()
+  expect(migrated.controls).toEqual(['featureSkew'])
+  expect(migrated.steps[0].runs[0].config).toMatchObject({ featureSkew: 'blur' })
+  expect(migrated.steps[0].runs[0].config).not.toHaveProperty('earlierTrainer')
 })
 
 it('is still there after a reload, also if an earlier release has stored it, which had no questions', async () => {

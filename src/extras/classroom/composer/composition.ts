@@ -22,6 +22,7 @@ import {
   CONFIG_VERSION,
   filterValues,
   findDifferingPaths,
+  migrateSettingNames,
   parseChoices,
   type RunConfig,
   readPastConfig,
@@ -95,7 +96,7 @@ export const useComposition = create<Composition>()(
     partialize: (composition) => mapConfigs(composition, toStoredConfig),
     merge: (storedComposition, composition) => ({
       ...composition,
-      ...mapConfigs(addMissingQuestions(storedComposition as Composition), readPastConfig),
+      ...migrateComposition(storedComposition as Composition),
     }),
   }),
 )
@@ -111,12 +112,22 @@ function mapConfigs(
   }
 }
 
-/** Steps that earlier releases have stored have no questions. */
-function addMissingQuestions(storedComposition: Composition): Composition {
+/** Migrates what any release has stored. The steps of the first releases have no questions. */
+function migrateComposition(stored: Composition): Composition {
   return {
-    ...storedComposition,
-    steps: storedComposition.steps.map((step) => ({ ...step, questions: step.questions ?? '' })),
+    ...stored,
+    controls: migrateSettingNames(stored.controls) as ControlName[],
+    steps: mapConfigs(stored, readSettings).steps.map((step) => ({
+      ...step,
+      questions: step.questions ?? '',
+    })),
   }
+}
+
+/** A lesson's runs are yet to be trained, so no earlier trainer has a part in them. */
+function readSettings(storedConfig: RunConfig): RunConfig {
+  const { earlierTrainer, ...config } = readPastConfig(storedConfig)
+  return config
 }
 
 export const createComposedStep = (step: Omit<ComposedStep, 'key'>): ComposedStep => ({
@@ -201,18 +212,6 @@ export function moveStep(index: number, direction: -1 | 1): void {
   })
 }
 
-/**
- * Every lesson states a version of the settings format, and a release of the lab opens only lessons
- * up to its own version. This is the oldest version that supports questions.
- */
-const MIN_VERSION_FOR_QUESTIONS = 4
-/** The oldest version that supports a lesson's audience and the charts of its steps. */
-const MIN_VERSION_FOR_AUDIENCE = 5
-/** The oldest version that supports the view “Compare”, and diagrams. */
-const MIN_VERSION_FOR_COMPARE = 7
-/** The oldest version that supports the panels of a step. */
-const MIN_VERSION_FOR_PANELS = 10
-
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
 export function toLessonInput({
   title,
@@ -224,25 +223,8 @@ export function toLessonInput({
   steps,
 }: Composition): LessonInput {
   const isAssignment = steps.some(({ questions }) => questions.trim() !== '')
-  // The lesson gets the oldest version that can express it, so that earlier releases open it if
-  // they can. Otherwise they ask to be updated.
-  const version = Math.max(
-    isAssignment ? MIN_VERSION_FOR_QUESTIONS : 0,
-    steps.some(({ others: preservedFields }) => preservedFields?.panels)
-      ? MIN_VERSION_FOR_PANELS
-      : 0,
-    steps.some(
-      ({ view, others: preservedFields }) => view === 'compare' || preservedFields?.diagram,
-    )
-      ? MIN_VERSION_FOR_COMPARE
-      : 0,
-    audience || steps.some(({ others: preservedFields }) => preservedFields?.charts)
-      ? MIN_VERSION_FOR_AUDIENCE
-      : 0,
-    CONFIG_VERSION,
-  )
   return {
-    version,
+    version: CONFIG_VERSION,
     id: toLessonId(title),
     title,
     summary: summary.trim() === '' ? title : summary,
@@ -251,7 +233,7 @@ export function toLessonInput({
     ...(controls.length > 0 && { controls }),
     // An assignment runs on the CPU. GPUs round differently, so nobody could tell whether students
     // have the right results.
-    steps: (isAssignment ? steps.map(pinToCpu) : steps).map((step) => toLessonStep(step, version)),
+    steps: (isAssignment ? steps.map(pinToCpu) : steps).map(toLessonStep),
     ...(conclusion.trim() !== '' && { conclusion }),
   }
 }
@@ -263,10 +245,15 @@ const pinToCpu = (step: ComposedStep): ComposedStep => ({
   ),
 })
 
-function toLessonStep(
-  { title, text, watch, view, questions, runs, others: preservedFields }: ComposedStep,
-  version: number,
-): LessonInput['steps'][number] {
+function toLessonStep({
+  title,
+  text,
+  watch,
+  view,
+  questions,
+  runs,
+  others: preservedFields,
+}: ComposedStep): LessonInput['steps'][number] {
   const [firstRun] = runs
   const stepSettings = findOverrides(firstRun.config, {})
   const questionList = splitAndTrim(questions, /\n/)
