@@ -86,6 +86,10 @@ function SubmissionTable({ group }: { group: FileGroup }) {
     [group, teacherResults],
   )
   if (!teacherResults || !verdictsByRun) return null
+  // The teacher can repeat a run of an earlier trainer, to get a reference for today's.
+  const currentResults = new Map(
+    [...teacherResults].filter(([, { config }]) => !config.earlierTrainer),
+  )
   // Verdicts that give a reason are listed below the table.
   const findings = submissions.flatMap((submission, submissionIndex) =>
     assignedRuns.flatMap(({ label }, runIndex) => {
@@ -124,7 +128,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
               <td key={assignedRun.key}>
                 <RowState
                   row={assignedRun}
-                  results={teacherResults}
+                  results={currentResults}
                   buttonText={texts.repeat}
                   label={texts.repeatRow(assignedRun.label)}
                 />
@@ -252,6 +256,7 @@ function AnswerCountCell({ submission }: { submission: Submission }) {
 const verdictIcons = {
   same: CheckIcon,
   differs: XIcon,
+  'earlier-trainer': MinusIcon,
   missing: MinusIcon,
   unknown: MinusIcon,
 } satisfies Record<Verdict['kind'], unknown>

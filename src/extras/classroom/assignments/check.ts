@@ -20,6 +20,8 @@ export type Verdict =
   | { kind: 'same'; reference: 'own' | 'others' }
   /** `reason` names the numbers that differ */
   | { kind: 'differs'; reason: string }
+  /** the results differ, but an earlier trainer has computed one of them, which may explain that */
+  | { kind: 'earlier-trainer'; reason: string }
   | { kind: 'missing' }
   /**
    * no comparison is possible: these settings are not bitwise reproducible, or there is no
@@ -118,7 +120,12 @@ function compareWithReference(result: RowResult, reference: Reference | string):
   const backends = [result, referenceResult].map(describeBackends)
   if (backends[0] !== backends[1])
     return { kind: 'unknown', reason: texts.otherEngine(backends[0], backends[1]) }
-  return { kind: 'differs', reason: describeResultDifferences(result, referenceResult) }
+  const differences = describeResultDifferences(result, referenceResult)
+  if (result.config.earlierTrainer)
+    return { kind: 'earlier-trainer', reason: texts.ofEarlierTrainer(differences) }
+  if (referenceResult.config.earlierTrainer)
+    return { kind: 'earlier-trainer', reason: texts.referenceOfEarlierTrainer }
+  return { kind: 'differs', reason: differences }
 }
 
 /**
@@ -161,8 +168,10 @@ function findReproducibilityCaveat(result: RowResult): string | null {
   const key = `${describeBackends(result)} ${toRowKey(result.config)}`
   const cachedCaveat = caveatCache.get(key)
   if (cachedCaveat !== undefined) return cachedCaveat
+  // A run of an earlier trainer is compared too, because it often has the same bits.
+  const { earlierTrainer, ...config } = result.config
   const { note } = buildRepeatCommand({
-    config: result.config,
+    config,
     backends: result.backends.map((name) => ({ name })),
   })
   caveatCache.set(key, note)

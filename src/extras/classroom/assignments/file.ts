@@ -10,9 +10,18 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { type Lesson, parseLesson } from '../../../app/api/lessons.ts'
-import { ConfigError, decodeText, getErrorMessage, quoteValue } from '../../../engine/index.ts'
+import {
+  CONFIG_VERSION,
+  ConfigError,
+  decodeText,
+  findDifferingPaths,
+  getErrorMessage,
+  parseChoices,
+  quoteValue,
+} from '../../../engine/index.ts'
 import { MAX_ANSWER_LENGTH } from './answers.ts'
 import { fromStoredResult, type RowResult, rowResultSchema, toStoredResult } from './results.ts'
+import { type AssignmentRow, listAssignmentRows, toRowKey } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
 const SCHEMA = 'tabswarm/hand-in/1'
@@ -104,23 +113,45 @@ export function parseHandIn(text: string): Omit<Submission, 'fileName'> {
       `${path.join('.') || 'the facts at its end'}: got ${quoteValue(input)}; ${message}`,
     )
   }
-  const { schema: _, lesson, runs, ...rest } = result.data
+  const { schema: _, lesson: storedLesson, runs: storedRuns, ...rest } = result.data
+  const lesson = parseLesson(storedLesson)
+  const runs = storedRuns.map((run, i) => {
+    try {
+      return fromStoredResult(run)
+    } catch (error) {
+      if (error instanceof ConfigError) throw new HandInError(`runs.${i}.config.${error.message}`)
+      throw error
+    }
+  })
+  const isOfToday = (storedLesson as Lesson).version === CONFIG_VERSION
   const checksumMatch = CHECKSUM_PATTERN.exec(text)
   return {
     ...rest,
-    lesson: parseLesson(lesson),
-    runs: runs.map((run, i) => {
-      try {
-        return fromStoredResult(run)
-      } catch (error) {
-        if (error instanceof ConfigError) throw new HandInError(`runs.${i}.config.${error.message}`)
-        throw error
-      }
-    }),
+    lesson,
+    runs: isOfToday ? runs : migrateRunsToRows(runs, lesson),
     isUntouched:
       checksumMatch !== null &&
       computeChecksum(text.slice(0, checksumMatch.index)) === checksumMatch[1],
   }
+}
+
+/**
+ * What an earlier release's lesson left to a recipe gets today's values, so the runs that a student
+ * did for it may match none of its rows. Such a run goes to the most similar row that has no run,
+ * and counts as one of an earlier trainer.
+ */
+function migrateRunsToRows(runs: readonly RowResult[], lesson: Lesson): RowResult[] {
+  const rows = listAssignmentRows(lesson)
+  const runKeys = runs.map(({ config }) => toRowKey(config))
+  const freeRows = new Set(rows.filter(({ key }) => !runKeys.includes(key)))
+  return runs.map((run, i) => {
+    if (freeRows.size === 0 || rows.some(({ key }) => key === runKeys[i])) return run
+    const countDifferences = ({ config }: AssignmentRow) =>
+      findDifferingPaths(parseChoices(config), parseChoices(run.config)).length
+    const row = [...freeRows].reduce((a, b) => (countDifferences(b) < countDifferences(a) ? b : a))
+    freeRows.delete(row)
+    return { ...run, config: { ...row.config, earlierTrainer: true } }
+  })
 }
 
 function parseHandInJson(text: string): unknown {

@@ -69,6 +69,8 @@ it('takes only finished runs with exactly the settings of a row', () => {
   const [even] = rows
   const run = { ...createArchivedRun('a', 1), config: even.config }
   expect(findRunForRow(even, [run])).toBe(run)
+  const earlierRun = { ...run, config: { ...even.config, earlierTrainer: true as const } }
+  expect(findRunForRow(even, [earlierRun])).toBe(earlierRun)
   expect(findRunForRow(even, [{ ...run, end: 'stopped' as const }])).toBeUndefined()
   const failed = { ...run, end: 'failed' as const }
   expect(findRunForRow(even, [{ ...failed, message: 'Out of memory.' }])).toBeUndefined()
@@ -297,6 +299,37 @@ describe('the check', () => {
       ran(even, 0.1, { parametersSha256: null, diverged: true, steps }),
     )
     expect(ofKinds(diverged)[0], 'noticed at different steps').toEqual(['same', 'same'])
+  })
+
+  const ofEarlierTrainer = (accuracy: number) =>
+    resultOf({ ...even.config, earlierTrainer: true }, accuracy)
+  const saveAndOpen = (handIn: HandIn): Submission => ({
+    fileName: 'file.html',
+    ...parseHandIn(renderHandInPage(handIn)),
+  })
+
+  it('says “earlier trainer” only where such a run has other results', () => {
+    const files = [ofEarlierTrainer(0.8), ofEarlierTrainer(0.7), resultOf(even.config, 0.7)].map(
+      (result) => saveAndOpen(handInOfStudent('Ada', { runs: [result] })),
+    )
+    const checkAgainst = (result: RowResult) => ofKinds(files, new Map([[even.key, result]]))[0]
+    expect(checkAgainst(resultOf(even.config, 0.8))).toEqual(['same', 'earlier-trainer', 'differs'])
+    expect(checkAgainst(ofEarlierTrainer(0.8))).toEqual([
+      'same',
+      'earlier-trainer',
+      'earlier-trainer',
+    ])
+  })
+
+  it('finds the row of an earlier release’s run, whose recipe gave it other values', () => {
+    const runs = [resultOf({ ...skewed.config, learningRate: 0.123 }, 0.4)]
+    const own = new Map([[skewed.key, resultOf(skewed.config, 0.5)]])
+    const checkVersion = (version: number) => {
+      const file = saveAndOpen(handInOfStudent('Ada', { lesson: { ...lesson, version }, runs }))
+      return ofKinds([file], own).flat()
+    }
+    expect(checkVersion(6)).toEqual(['missing', 'earlier-trainer', 'missing'])
+    expect(checkVersion(CONFIG_VERSION)).toEqual(['missing', 'missing', 'missing'])
   })
 
   it('puts files of the same assignment together, and counts answers', () => {

@@ -142,9 +142,10 @@ function renderRepeatCommands(
       { config, backends: result?.backends.map((name) => ({ name })) },
       { evaluations: true },
     )
+    const note = result?.config.earlierTrainer ? texts.earlierTrainer : repeatCommand.note
     return `<h3>${escapeText(label)}</h3>
 <p><code>${escapeText(formatRepeatCommand(repeatCommand, labCommand))}</code></p>
-<p class="dim">sha256: ${escapeText(result?.parametersSha256 ?? texts.notRun)}${repeatCommand.note ? `. ${escapeText(repeatCommand.note)}` : ''}</p>`
+<p class="dim">sha256: ${escapeText(result?.parametersSha256 ?? texts.notRun)}${note ? `. ${escapeText(note)}` : ''}</p>`
   })
   return `<p>${escapeText(texts.repeatHelp)}</p>\n${items.join('\n')}`
 }

@@ -9,7 +9,7 @@ import type { Lesson } from '../../../app/api/lessons.ts'
 import { findStepRuns, type LessonTrial } from '../../../app/api/lessons.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { type ComparedField, hasDiverged, listDifferingFields } from '../../../app/api/records.ts'
-import { type RunConfig, usesClientSampling } from '../../../engine/index.ts'
+import { parseChoices, type RunConfig, usesClientSampling } from '../../../engine/index.ts'
 import { handInTexts } from './texts.ts'
 
 export interface AssignmentRow extends LessonTrial {
@@ -20,7 +20,8 @@ export interface AssignmentRow extends LessonTrial {
   config: RunConfig
 }
 
-export const toRowKey = (config: RunConfig): string => JSON.stringify(config)
+/** Only the settings count, so a run of an earlier trainer belongs to its row too. */
+export const toRowKey = (config: RunConfig): string => JSON.stringify(parseChoices(config))
 
 const rowCache = new WeakMap<Lesson, readonly AssignmentRow[]>()
 

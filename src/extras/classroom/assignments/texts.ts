@@ -72,6 +72,7 @@ export const handInTexts = {
     repeat: 'How to repeat the runs',
     repeatHelp:
       'Each command gives the same model as below, with the same sha256, on any computer.',
+    earlierTrainer: 'An earlier trainer has computed this model, so the command may give another.',
     settings: 'Other settings, the same in all runs that have them',
     notRun: 'not run',
   },
@@ -103,7 +104,13 @@ export const handInTexts = {
     edited: 'edited',
     editedHint:
       'The page is not as the lab wrote it. Somebody has changed it, or a program has saved it anew. What counts are the numbers in this table, and the answers below.',
-    verdicts: { same: 'same', differs: 'differs', missing: 'not run', unknown: 'cannot compare' },
+    verdicts: {
+      same: 'same',
+      differs: 'differs',
+      'earlier-trainer': 'earlier trainer',
+      missing: 'not run',
+      unknown: 'cannot compare',
+    },
     sameAs: {
       own: 'Same model, accuracy and bytes as in your run',
       others: 'Same model, accuracy and bytes as in most files',
@@ -120,6 +127,10 @@ export const handInTexts = {
     unknownEngine: 'It is not known what computed this run',
     otherEngine: (submitted: string, reference: string) =>
       `Computed with ${submitted}, and the other with ${reference}, which round differently`,
+    ofEarlierTrainer: (differences: string) =>
+      `The file says that an earlier trainer has computed this run, so it cannot be verified: ${differences}`,
+    referenceOfEarlierTrainer:
+      'It differs from a run of an earlier trainer. Repeat this run to compare',
     accuracy: 'accuracy',
     sent: 'sent',
     valueDiffers: (quantity: string, submitted: string, reference: string) =>
