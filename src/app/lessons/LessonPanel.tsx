@@ -4,6 +4,7 @@
  * present a lesson to all tabs, which then *follow* it.
  */
 
+import { cifarFormats } from '../../engine/index.ts'
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { useStartControl } from '../dashboard/run/use-start.ts'
@@ -132,6 +133,7 @@ function LessonCard({
       ))}
       {offersNewTab && <OpenTabButton />}
       <TrialButtons position={position} chosenTrial={chosenTrial} tried={progress.isTriedByTrial} />
+      <CifarSize position={position} chosenTrial={chosenTrial} />
       {progress.skippedTrial && (
         <SkippedTrialNote position={position} skippedTrial={progress.skippedTrial} />
       )}
@@ -186,6 +188,22 @@ function useChosenTrial(position: LessonPosition): number {
   return useMemo(
     () => findChosenTrial(position, { draft, simulated }),
     [position, draft, simulated, hostLesson],
+  )
+}
+
+/** Says how much of CIFAR the chosen trial uses, because the name alone would mean all of it. */
+function CifarSize({ position, chosenTrial }: { position: LessonPosition; chosenTrial: number }) {
+  const configs = useMemo(
+    () => listTrialConfigs(position.lesson, getLessonStep(position)),
+    [position],
+  )
+  if (chosenTrial < 0) return null
+  const { dataset, trainImages, testImages } = configs[chosenTrial]
+  if (dataset !== 'cifar10' && dataset !== 'cifar100') return null
+  return (
+    <p className="dim small">
+      {lessonTexts.lessons.dataSize(cifarFormats[dataset].title, trainImages, testImages)}
+    </p>
   )
 }
 

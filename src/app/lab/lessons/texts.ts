@@ -2,6 +2,8 @@
  * The texts of the lesson menu and the lesson panel.
  */
 
+import { formatCount } from '../../base/format.ts'
+
 export const lessonTexts = {
   notOpened: (file: string, reason: string) => `${file}: ${reason}`,
   notJson:
@@ -21,6 +23,8 @@ export const lessonTexts = {
     running: 'Running…',
     otherSettings: 'The form no longer matches any of these buttons. Start uses the form.',
     seen: 'What we saw',
+    dataSize: (dataset: string, trainImages: number, testImages: number) =>
+      `From ${dataset}: ${formatCount(trainImages)} training and ${formatCount(testImages)} test images.`,
     nextRun: (label: string) => `Then: ${label}`,
     missing: (label: string) => `Run “${label}” first: it is what this lesson compares.`,
     goToMissingRun: (step: number) => `Go to step ${step}`,
