@@ -90,7 +90,7 @@ test('the story of label skew ends with three curves, and with workers that name
     if (step < 3) await expectStepInSight(tab, labelSkewLesson.steps[step - 1], `after run ${step}`)
   }
   // Even, skewed and cured, as docs/results/sweeps/lesson-label-skew-16.json has them for this seed.
-  expect(accuracies).toEqual([0.958, 0.936, 0.966])
+  expect(accuracies).toEqual([0.956, 0.914, 0.962])
   await expect(
     tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
   ).toHaveCount(2)
@@ -106,6 +106,9 @@ test('lessons move to CIFAR-10 where it is at hand, from a plain link and from t
   const [{ page }] = await openTabs(1, '?lesson=label-skew-and-its-cure-2')
   await expect(page).toHaveURL(/lesson=label-skew-and-its-cure-2-cifar10&step=1/)
   await expect(page.getByRole('banner')).toContainText('CIFAR-10')
+  await expect(
+    page.getByText('From CIFAR-10: 20,000 training and 1,000 test images.'),
+  ).toBeVisible()
   await page.getByRole('button', { name: 'Lessons' }).click()
   await page.getByRole('menuitem', { name: /Gradient tracking/ }).click()
   await expect(page).toHaveURL(/lesson=gradient-tracking-2-cifar10/)

@@ -37,7 +37,7 @@ export const gossipLesson: LessonInput = {
       ],
       panels: ['consensus'],
       watch: 'the consensus distance: does it ever stop growing?',
-      seen: 'It reaches 0.4 after three steps and 0.8 after thirty. The first, large gradients pull the models apart, and nothing brings them back together. No bytes are sent.',
+      seen: 'It reaches 0.5 after three steps and 0.8 after thirty. The first, large gradients pull the models apart, and nothing brings them back together. No bytes are sent.',
       axis: 'steps',
       config: { algorithm: { id: 'local', beta: 0 } },
     },

@@ -39,7 +39,7 @@ export const languageModelLesson: LessonInput = {
       ],
       panels: ['testBits'],
       watch: 'what the models write after each evaluation, and how the bits fall.',
-      seen: 'After 600 steps, every worker is wrong by 2.6 to 2.7 bits a character, whichever presidents it has. It writes syllables and short words.',
+      seen: 'After 600 steps, every worker is wrong by about 2.7 bits a character, whichever presidents it has. It writes syllables and short words.',
       view: 'predictions',
       axis: 'steps',
     },
@@ -68,7 +68,7 @@ export const languageModelLesson: LessonInput = {
       panels: ['priceInBits'],
       watch:
         'the test texts against MB. Then open Writing, and let the model go on with a sentence of yours.',
-      seen: 'After 600 steps, both reach 2.4 bits a character, and write words such as “Government”. Each worker has sent 233 MB with DiLoCo, and 15 MB with SparseLoCo.',
+      seen: 'After 600 steps, DiLoCo reaches 2.5 bits a character, and SparseLoCo 2.4. Each worker has sent 233 MB with DiLoCo, and 15 MB with SparseLoCo.',
       trials: [
         {
           label: 'Average every 20 steps: DiLoCo',
