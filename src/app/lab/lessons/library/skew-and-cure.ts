@@ -48,7 +48,7 @@ export const labelSkewLesson: LessonInput = {
       ],
       panels: ['averaged', 'swarm'],
       watch: 'the thick blue line: how many new pictures the average of all models names right.',
-      seen: '96 to 98 % in five tries with different seeds. This lesson has the seed whose result lies in the middle, and each run has the learning rate that suits it best.',
+      seen: '96 to 98 % in five tries with different seeds. This lesson has the seed whose result lies in the middle, and each uneven run has the learning rate that suits it best.',
       axis: 'steps',
     },
     {
