@@ -9,10 +9,8 @@ base:
   model: cnn-tiny
   topology: ring
   workers: 16
-  dirichletGroups: tens
   batchSize: 8
   evaluateEvery: 0
-  evaluateBetweenRounds: false
   schedule: linear
   augment: false
   backend: simd
