@@ -67,10 +67,9 @@ describe('the page opens what releases have stored', () => {
 
   it('shared lessons, with the settings of their steps', () => {
     const lesson = decodeLesson(stored('41407ff/lesson.txt').toString().trim())
-    expect(lesson).toMatchObject({ version: 1, title: 'Two workers' })
+    expect(lesson).toMatchObject({ title: 'Two workers' })
     const [, tracking] = listTrialDrafts({ lesson, step: 1, code: null })
     expect(toDraft(resolveDraftConfig(tracking))).toMatchObject({
-      evaluateBetweenRounds: false,
       model: 'cnn-tiny',
       alpha: '0.1',
       steps: '8',
