@@ -31,7 +31,7 @@ export const labelSkewLesson: LessonInput = {
     steps: 150,
     evaluateEvery: 25,
     evaluateAveraged: 'always',
-    learningRate: 0.04,
+    learningRate: 0.02,
     seed: 43,
     schedule: 'linear',
     augment: false,
@@ -48,7 +48,7 @@ export const labelSkewLesson: LessonInput = {
       ],
       panels: ['averaged', 'swarm'],
       watch: 'the thick blue line: how many new pictures the average of all models names right.',
-      seen: '96 to 98 % in five tries with different seeds. This lesson has the seed whose result lies in the middle, and each uneven run has the learning rate that suits it best.',
+      seen: '94 to 97 % in five tries with different seeds. This lesson has the seed whose result lies in the middle, and each run has the learning rate that suits it best.',
       axis: 'steps',
     },
     {
@@ -59,9 +59,9 @@ export const labelSkewLesson: LessonInput = {
       panels: ['averaged', 'swarm', 'pull'],
       watch:
         'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Under “Where they pull”, its dashed arrow shows where these classes pull it.',
-      seen: '89 to 96 %, which is 2 to 9 points less than before, and 4 with this seed. The worst worker’s local model is further behind, at 79 to 87 %.',
+      seen: '89 to 96 %, which is 1 to 7 points less than before, and 3 with this seed. The worst worker’s local model is further behind, at 79 to 87 %.',
       axis: 'steps',
-      config: { alpha: 0.1 },
+      config: { alpha: 0.1, learningRate: 0.04 },
     },
     {
       title: 'The cure',
@@ -71,7 +71,7 @@ export const labelSkewLesson: LessonInput = {
       panels: ['averaged', 'swarm'],
       watch:
         'all three runs in one chart: even (A), uneven (B) and cured (thick, blue). In the swarm, choose a class that a worker names without having a picture of it.',
-      seen: 'About 97 %: as good as with even pictures, for the same 9 MB per worker. The worst worker has 92 to 98 %.',
+      seen: '96 to 98 %: at least as good as with even pictures, for the same 9 MB per worker. The worst worker has 92 to 98 %.',
       axis: 'steps',
       config: { alpha: 0.1, algorithm: { id: 'qg-gutm' }, learningRate: 0.02 },
     },
@@ -84,6 +84,7 @@ export const labelSkewOnCifar = createCifarEdition(labelSkewLesson, {
   config: {
     workers: 8,
     batchSize: 16,
+    learningRate: 0.04,
     seed: 44,
     trainImages: 20_000,
     testImages: 1000,
