@@ -165,7 +165,7 @@ it('the command has as few flags as possible, and names the GPU backend that a b
   expect(copied(parseRunConfig({ startFrom: 'backbone' }))).toBe(
     'lab simulate --train-images 10000 --test-images 500 --start-from backbone',
   )
-  const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })
+  const names = resolveConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] }).config
   expect(copied(names)).toBe(
     `lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`,
   )

@@ -142,7 +142,7 @@ export class TabCluster {
       const [page] = this.hasCrashedTab ? await this.reopen(listener.signal) : this.pages
       await waitForLinks(this.pages, this.pages.length, listener.signal)
       // Cached autotuning results are used only with the cluster's own server, because another lab
-      // may be of an earlier release.
+      // may be of another release.
       const cachedTunings = this.server && (await tabTuningCache.read())
       if (cachedTunings)
         await page.evaluate((cachedTunings) => window.lab.tunings(cachedTunings), cachedTunings)

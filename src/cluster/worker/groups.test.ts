@@ -144,8 +144,12 @@ describe('personal tensors', () => {
   })
 
   it('are clipped with the shared ones, and get all of the noise, also behind secure aggregation', async () => {
-    const moved = async (noise: number) => {
-      const privacy = { id: 'secure-aggregation-and-dp', dpClipNorm: 0.01, noise } as const
+    const moved = async (noiseMultiplier: number) => {
+      const privacy = {
+        id: 'secure-aggregation-and-dp',
+        dpClipNorm: 0.01,
+        noiseMultiplier,
+      } as const
       const config = configOf({
         personal: 'head',
         algorithm: { id: 'dmsgd' },

@@ -26,7 +26,7 @@ export interface InputSettings extends OwnImageSettings {
   /** The layout of a table as JSON; see layout.ts. */
   table?: string
   /**
-   * With the value `photos`, the model trains on the embeddings of a backbone that was pretrained
+   * With the value `backbone`, the model trains on the embeddings of a backbone that was pretrained
    * on photos. With `scratch`, it trains on the data itself.
    */
   startFrom?: string

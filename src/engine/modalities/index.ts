@@ -21,8 +21,6 @@ export type Modality = (typeof modalities)[keyof typeof modalities]
 export function getModality({ dataset, startFrom }: DataChoice): Modality {
   if (isText(dataset)) return text
   if (dataset === tabular.userData.dataset) return tabular
-  // `photos` is the stored name for starting from the backbone, which means training on its
-  // embeddings.
   return startFrom === 'backbone' ? embeddings : images
 }
 

@@ -7,8 +7,8 @@ import type { Batch } from '../data/stored-images.ts'
 
 /*
  * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is
- * clipped to at most `clip`, and the sum gets noise with a standard deviation of `noise` times
- * `clip`. So nobody can tell from it whether an image was in the batch.
+ * clipped to at most `clip`, and the sum gets noise whose standard deviation is the noise
+ * multiplier times `clip`. So nobody can tell from it whether an image was in the batch.
  */
 
 /**

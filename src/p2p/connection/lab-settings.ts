@@ -13,8 +13,7 @@ export const LAB_SETTINGS_FILE = 'tabswarm.json'
 
 /**
  * The HTTP header in which the lab names its own STUN server when it serves the settings file. The
- * file cannot hold this: the port changes with every start, and earlier releases refuse a file with
- * unknown keys.
+ * file cannot hold this: the port changes with every start.
  */
 export const LOCAL_STUN_HEADER = 'Tabswarm-Local-Stun'
 

@@ -3,7 +3,7 @@
  * function that returns the reason why it applies to a run, or a falsy value. To drop a setting is
  * to reset it to its default. `dropStrictlyIf` makes that an error for flags, files and programs,
  * `dropIf` only for flags, and `dropLenientlyIf` never (constraint.ts). "Own" data is what the user
- * brings, and the setting `secret` is a canary in the training text.
+ * brings.
  */
 
 import { quoteValue } from '../../base/errors.ts'

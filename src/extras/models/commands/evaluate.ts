@@ -145,7 +145,6 @@ async function loadTestSet(
   { dataset, testImages, owners }: Flags & { dataset: string },
 ) {
   const { needsBackbone } = getModelModality(trainedModel)
-  // `photos` is the setting's value for the pretrained backbone.
   const backboneSettings = needsBackbone ? { startFrom: 'backbone', model: 'logistic' } : {}
   const checkClassNames = (testClassNames: readonly string[]) => {
     const unknownNames = testClassNames.filter((name) => !trainedModel.classNames.includes(name))

@@ -14,7 +14,6 @@ import {
   readLayerGraph,
   resolveConfig,
   stripGraphSteps,
-  toStoredConfig,
   tryResolveConfig,
 } from '../../../engine/index.ts'
 import { OnnxGraph } from '../export/onnx-graph.ts'
@@ -142,7 +141,6 @@ describe('a run of an imported model', () => {
       ...untouched,
       freezeBatchNorm: 0.75,
     })
-    expect(toStoredConfig(configOf({ ...vit.settings, splitLocalTests: false })).version).toBe(7)
     expect(tryResolveConfig({ ...cnn.settings, whitening: true }).issues).toMatchObject([
       { field: 'whitening' },
     ])

@@ -16,7 +16,6 @@ import {
   readLayerGraph,
   resolveConfig,
   resolveInputFormat,
-  toStoredConfig,
 } from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
 import { permuteAxes, writeStateDict } from '../export/state-dict.ts'
@@ -143,7 +142,7 @@ describe('training', () => {
       'unused.weight',
     ]
     expect([...after.keys()].sort()).toEqual([...learned, ...kept].sort())
-    expect([after.get('gain')?.shape, toStoredConfig(config).version]).toEqual([[], 8])
+    expect(after.get('gain')?.shape).toEqual([])
     expect(readLayerGraph(config.layers).steps).toContainEqual(
       expect.objectContaining({ op: 'dropout', rate: 0.5 }),
     )

@@ -111,7 +111,12 @@ it('ignores the given split in a pooled run, with its stored settings, and in ru
   const continued = await prepareUserDataRun(
     today.source,
     { workers: 2, partition: 'iid' },
-    { detectedValues: { parent: JSON.stringify(old.provenance), imageStatistics: 'cifar10' } },
+    {
+      detectedValues: {
+        parent: JSON.stringify(old.provenance),
+        imageStatistics: old.config.imageStatistics,
+      },
+    },
   )
   expect(sidesOf(continued).allTested).toEqual(sidesOf(old).allTested)
 })

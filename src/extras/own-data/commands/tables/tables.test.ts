@@ -55,7 +55,7 @@ it('gives the settings and rows that tabs would have: from files, a folder, a co
   )
   const { layout } = agreeOnLayoutLocally(tables, { label })
   const inTabs = {
-    config: parseRunConfig({ ...buildTableRecipe(layout, 3), evaluateBetweenRounds: false }),
+    config: parseRunConfig(buildTableRecipe(layout, 3)),
     shards: tables.map((table) => encodeTable(table, layout)),
     lines: [],
   }

@@ -32,7 +32,6 @@ export function useNextRun(onStart: () => void) {
   const backbone = useBackboneChoice(openedModel?.trained)
   // Until the user chooses, the next run has the image size of the last one.
   const [sizeChoice, setUsesLargeImages] = useState<boolean | null>(null)
-  // `photos` is the stored name for starting from the pretrained backbone.
   const usesLargeImages =
     sizeChoice ?? (lastConfig?.imageSize === 64 && lastConfig.startFrom !== 'backbone')
   const imageSize = chooseImageSize(room, usesLargeImages)
