@@ -64,7 +64,7 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
 
   const [tab] = await openTabs(
     1,
-    '?algorithm.id=fedavg&learningRate=0.1&dataset=own&classNames=0,1&trainImages=48&workers=2&simulated=true&steps=30&augment=false&batchSize=4&backend=simd&v=8',
+    '?algorithm.id=fedavg&learningRate=0.1&dataset=own&classNames=0,1&trainImages=48&workers=2&simulated=true&steps=30&augment=false&batchSize=4&backend=simd',
   )
   const { page } = tab
   await page.getByRole('tab', { name: 'Runs' }).click()

@@ -1,5 +1,5 @@
 /*
- * Turns the sweep files and summaries of earlier releases into today's. It adds to the migration of
+ * Turns the sweep files of earlier releases into today's. It adds to the migration of
  * settings (engine/settings/migrate.ts) what only sweeps have. former-keys.ts does the same for the
  * keys of runs, and commands/sweep/migrate-folder.ts for the folder of a started sweep.
  */
@@ -8,7 +8,6 @@ import { findRenamedValue, renamedSettings, toSettingPath } from '../../../engin
 import { withFixedGrids } from './growing-grid.ts'
 import type { SweepPlan } from './plan-types.ts'
 import type { SweepFile } from './sweep-file.ts'
-import type { SweepSummary } from './sweep-summary.ts'
 
 /** A file without a version may be from any release, so it may have old names too. */
 const allowsOldNames = (version?: number) => version === undefined || version <= 10
@@ -36,25 +35,6 @@ export const hasTableLayout1 = ({ version }: SweepFile): boolean =>
 export function keepFormerTuning(plan: SweepPlan, { version, trialLength }: SweepFile): SweepPlan {
   const hadFixedGrids = version !== undefined && version <= 6 && trialLength === undefined
   return hadFixedGrids ? withFixedGrids(plan) : plan
-}
-
-/**
- * Gives the settings of rows and runs their standard names.
- * @param storedJson the whole file, which has the version as `defaults` up to version 10
- */
-export function migrateSummary(summary: SweepSummary, storedJson: unknown): SweepSummary {
-  if (summary.start) return summary
-  const { defaults: version } = Object(storedJson)
-  return {
-    ...summary,
-    ...(Number.isInteger(version) && { start: { version } }),
-    table: summary.table.map((row) => ({
-      ...row,
-      settings: renameSettings(row.settings),
-      tuned: row.tuned && renameSettings(row.tuned),
-    })),
-    runs: summary.runs.map((run) => ({ ...run, settings: renameSettings(run.settings) })),
-  }
 }
 
 /** Gives some settings, such as those that name a row, their standard names and values. */

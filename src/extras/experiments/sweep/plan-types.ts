@@ -4,8 +4,7 @@
  * on held-out images, and the candidate with the best trial is then run with every seed.
  */
 
-import type { RunConfig } from '../../../engine/index.ts'
-import type { SweepSummary } from './sweep-summary.ts'
+import type { RunConfig, SettingValues } from '../../../engine/index.ts'
 
 /** The settings in which runs of a sweep differ: `{ algorithm: 'd-sum', alpha: 0.1 }` */
 export type Settings = Record<string, string | number | boolean>
@@ -50,5 +49,5 @@ export interface SweepPlan {
   name: string
   rows: PlannedRow[]
   /** what summary.json remembers of the sweep's first start */
-  start?: SweepSummary['start']
+  start?: { version: number; keptValues?: Record<string, SettingValues> }
 }

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { evaluationSchema, scoresSchema } from '../../../cluster/index.ts'
 import { quoteValue } from '../../../engine/index.ts'
-import { migrateSummary } from './migrate.ts'
+import { renameSettings } from './migrate.ts'
 
 /** Settings of a row or a run, with the names that they have in the sweep's file. */
 const settingsSchema = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
@@ -170,3 +170,22 @@ export function readSweepSummary(text: string): SweepSummary {
 }
 
 const EXPECTED_FILE_HINT = `expected summary.json from the folder of a sweep, with the schema "${SCHEMA_ID}"`
+
+/**
+ * Gives the settings of rows and runs their standard names.
+ * @param storedJson the whole file, which has the version as `defaults` up to version 10
+ */
+function migrateSummary(summary: SweepSummary, storedJson: unknown): SweepSummary {
+  if (summary.start) return summary
+  const { defaults: version } = Object(storedJson)
+  return {
+    ...summary,
+    ...(Number.isInteger(version) && { start: { version } }),
+    table: summary.table.map((row) => ({
+      ...row,
+      settings: renameSettings(row.settings),
+      tuned: row.tuned && renameSettings(row.tuned),
+    })),
+    runs: summary.runs.map((run) => ({ ...run, settings: renameSettings(run.settings) })),
+  }
+}

@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command } from 'commander'
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { parseUrl } from '../app/lab/url-state.ts'
-import { resolveScriptSettings } from '../app/session/script-settings.ts'
+import { parseUrl } from './app/lab/url-state.ts'
+import { resolveScriptSettings } from './app/session/script-settings.ts'
+import { addConfigFlags, resolveFlags } from './cli/flags/config-flags.ts'
+import { createLabProgram } from './cli/program.ts'
 import {
   algorithms,
   ConfigError,
@@ -16,13 +18,13 @@ import {
   toSettingName,
   toSettingPath,
   toStoredConfig,
-} from '../engine/index.ts'
-import { datasetNames } from '../engine/settings/fields/data.ts'
-import { renamedSettings } from '../engine/settings/old-names.ts'
-import { commandExtras } from '../extras/commands.ts'
-import { planSweep } from '../extras/experiments/sweep/plan.ts'
-import { readSweep } from '../extras/experiments/sweep/read-sweep.ts'
-import { planWithSettings, resolveWithNotes } from '../library/api/settings.ts'
+} from './engine/index.ts'
+import { datasetNames } from './engine/settings/fields/data.ts'
+import { renamedSettings } from './engine/settings/old-names.ts'
+import { commandExtras } from './extras/commands.ts'
+import { planSweep } from './extras/experiments/sweep/plan.ts'
+import { readSweep } from './extras/experiments/sweep/read-sweep.ts'
+import { planWithSettings, resolveWithNotes } from './library/api/settings.ts'
 import {
   buildRepeatCommand,
   checkDraft,
@@ -31,9 +33,7 @@ import {
   runFields,
   toDraft,
   toFlag,
-} from '../library/index.ts'
-import { addConfigFlags, resolveFlags } from './flags/config-flags.ts'
-import { createLabProgram } from './program.ts'
+} from './library/index.ts'
 
 type Settings = Record<string, unknown>
 
