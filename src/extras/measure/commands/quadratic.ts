@@ -83,7 +83,10 @@ export function createQuadraticCommand(): Command {
     .option('--json', 'print the results as JSON on the last line')
     .action(async ({ json, algorithms, ...flagTexts }: Flags) => {
       const result = await runExperiment(
-        parseExperimentFlags({ ...flagTexts, methods: algorithms }),
+        parseExperimentFlags({
+          ...flagTexts,
+          ...(algorithms !== undefined && { methods: algorithms }),
+        }),
       )
       process.stdout.write(`${json ? JSON.stringify(result) : formatResultTable(result)}\n`)
     })
