@@ -70,7 +70,11 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   ])
   // Any tab can start a run. Here it is one that is not host. The vectors are so long that they are
   // sent in several parts.
-  await train(third, { ...base, model: 'cnn', algorithm: { id: 'gt-dsum', localSteps: 3 } })
+  await train(third, {
+    ...base,
+    model: 'cnn',
+    algorithm: { id: 'gt-dsum', localSteps: 3, momentumChanges: 'each-step' },
+  })
   const summaries = await Promise.all(tabs.map((tab) => tab.summary()))
   for (const summary of summaries) {
     expect(summary).toMatchObject({ schema: 'tabswarm/summary/1', status: 'finished', steps: 6 })
