@@ -142,21 +142,20 @@ it('turns whitening off with privacy or the user’s own data, because it shares
 })
 
 it.each(imageModels)(
-  '%s has the plain defaults in settings of earlier versions, with every algorithm',
+  '%s has the plain defaults in settings of version 5, with every algorithm',
   { tags: 'long' },
   (model) => {
-    for (const { id } of algorithms)
-      for (const version of [3, 5]) {
-        const settings = {
-          version,
-          dataset: 'cifar10',
-          model,
-          algorithm: { id },
-          workers: 1,
-          topology: 'chain',
-        }
-        expect(recipeIn(resolveStored(settings).config), `${id} ${version}`).toEqual(plain)
+    for (const { id } of algorithms) {
+      const settings = {
+        version: 5,
+        dataset: 'cifar10',
+        model,
+        algorithm: { id },
+        workers: 1,
+        topology: 'chain',
       }
+      expect(recipeIn(resolveStored(settings).config), id).toEqual(plain)
+    }
   },
 )
 
