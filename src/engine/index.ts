@@ -482,6 +482,8 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
+export { convertEpsilonToRho, convertRhoToEpsilon } from './protection/accountant.ts'
+export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
 export {
   averageWithScalars,
   beginExchange,

@@ -47,6 +47,24 @@ export function computeEpsilon(releases: number, noiseMultiplier: number, delta 
 }
 
 /**
+ * Returns the epsilon of a cost in zero-concentrated DP. That cost, rho, adds up over Gaussian
+ * releases: each has 1 / (2 noiseMultiplier²).
+ */
+export const convertRhoToEpsilon = (rho: number): number => computeEpsilon(2 * rho, 1)
+
+/** Returns the largest rho that stays within an epsilon. */
+export function convertEpsilonToRho(epsilon: number): number {
+  // Bisection over mu. Its upper bound has more than the largest epsilon that is computed.
+  let [low, high] = [0, 32]
+  for (let i = 0; i < 50; i++) {
+    const middle = (low + high) / 2
+    if (computeDelta(epsilon, middle) > DELTA) high = middle
+    else low = middle
+  }
+  return (low * low) / 2
+}
+
+/**
  * The largest epsilon that is computed. Beyond it exp is not finite, and nothing is protected any
  * more.
  */

@@ -21,6 +21,8 @@ export interface ResolveOptions {
   frontEnd?: 'flags' | 'sweep' | 'form' | 'program' | 'internal'
   /** Whether the workers are simulated instead of running in tabs; undefined if that is unknown. */
   isSimulated?: boolean
+  /** The epsilon for which recipes choose the noise on own data. The default is `DEFAULT_EPSILON`. */
+  targetEpsilon?: number
   /** Spells a setting's name for notes and errors. The default is the name that programs use. */
   formatName?(path: string): string
 }

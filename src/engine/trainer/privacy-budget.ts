@@ -4,7 +4,7 @@ import { sum } from '../base/sums.ts'
 import { sampleClients } from '../data/clients.ts'
 import { parseProvenance } from '../data/provenance.ts'
 import { getDataTraits } from '../modalities/data-traits.ts'
-import { computeEpsilon } from '../protection/accountant.ts'
+import { convertRhoToEpsilon } from '../protection/accountant.ts'
 import { findDifferentialPrivacy } from '../protection/privacy.ts'
 import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
@@ -54,8 +54,7 @@ export function computePrivacyBudget(
     countMaxUses(events, config) / (2 * noiseMultiplier * noiseMultiplier)
   return {
     rho,
-    /** This rho equals that of 2 * rho releases with a noise multiplier of 1. */
-    epsilon: computeEpsilon(2 * rho, 1),
+    epsilon: convertRhoToEpsilon(rho),
     isPublic: hasPublicNoise(config, isSimulated) || Boolean(parentBudget?.isPublic),
   }
 }
