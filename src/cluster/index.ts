@@ -153,6 +153,23 @@ export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
 export type { StateStore, StoredState } from './tab/worker-states.ts'
 export {
+  addProtection,
+  canHideDevices,
+  countDevices,
+  findStrictestTerms,
+  type Proposal,
+  readTerms,
+} from './terms/proposal.ts'
+export {
+  type ChosenTerms,
+  type DataKind,
+  dataKinds,
+  defaultTerms,
+  epsilonRange,
+  roundUpEpsilon,
+  type Terms,
+} from './terms/terms.ts'
+export {
   countCpuThreads,
   type LocalWorkers,
   measureContendedStepMs,

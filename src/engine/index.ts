@@ -389,6 +389,7 @@ export {
   findDifferingPaths,
   isChoosablePath,
   isCompleteConfig,
+  isObject,
   parseChoices,
   type SettingValues,
   toSettingName,
@@ -482,7 +483,13 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
-export { convertEpsilonToRho, convertRhoToEpsilon } from './protection/accountant.ts'
+export { countBatchesPerPass } from './data/batches.ts'
+export {
+  convertEpsilonToRho,
+  convertRhoToEpsilon,
+  findNoiseMultiplier,
+} from './protection/accountant.ts'
+export { findDpSgd } from './protection/privacy.ts'
 export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
 export {
   averageWithScalars,

@@ -33,6 +33,15 @@ export function join(
   options?: {
     /** stays in this tab */
     data?: Data | TextData
+    /** what a run must offer, or `data` stays out of it, whoever starts it */
+    terms?: {
+      /** Other devices get only masked sums over three devices or more. Default: true */
+      secureAggregation?: boolean
+      /** Default: whether `maxEpsilon` is given */
+      differentialPrivacy?: boolean
+      /** for all runs with other devices together, from 0.1 to 100. Default: 4 */
+      maxEpsilon?: number
+    }
     name?: string
     /**
      * address of the lab whose code this is. In a page, the default is the lab from which the

@@ -48,6 +48,7 @@ export type { Schema } from './room/named-channels.ts'
 export { createPeerjsSignaling } from './room/peerjs.ts'
 export { isRoomOccupied } from './room/rendezvous.ts'
 export { Room, type RoomLink, type RoomOptions } from './room/room.ts'
+export { deriveRoomKey } from './room/room-key.ts'
 export type { RoomState, TabInRoom } from './room/room-state.ts'
 export {
   type ChannelMeasurement,

@@ -106,10 +106,6 @@ export function supportSection(): string {
       ),
     ],
     ['default model', ...all.map(({ models }) => `\`${models[0]}\``)],
-    [
-      'secure aggregation by default',
-      ...all.map(({ userData }) => (userData.isSecureByDefault ? 'from three workers on' : 'no')),
-    ],
     ...Object.entries(features).map(([name, whyNot]) => [
       name,
       ...all.map((one) => answer(whyNot(one))),

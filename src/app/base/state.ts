@@ -4,7 +4,14 @@
  * sequences of runs, and extras are optional features that plug into the page.
  */
 
-import type { ExtraAbout, ExtraPlan, RunPhase, RunState, ShownLesson } from '../../cluster/index.ts'
+import type {
+  About,
+  ExtraAbout,
+  ExtraPlan,
+  RunPhase,
+  RunState,
+  ShownLesson,
+} from '../../cluster/index.ts'
 import type { BackendChoice } from '../../engine/index.ts'
 import type { ByteCount, PeerId, TabInRoom } from '../../p2p/index.ts'
 import type { DeviceFacts, PeerFacts } from './reach.ts'
@@ -16,7 +23,10 @@ import type { DeviceFacts, PeerFacts } from './reach.ts'
 export type RoomPhase = 'connecting' | 'open' | 'offline' | 'failed' | 'removed'
 
 /** A tab in the room, as this page knows it. */
-export interface ShownTab extends Omit<TabInRoom, 'about'>, ExtraAbout {
+export interface ShownTab
+  extends Omit<TabInRoom, 'about'>,
+    Pick<About, 'device' | 'terms' | 'declined'>,
+    ExtraAbout {
   /** its training thread is busy with simulated workers, so runs of the room start without it */
   busy: boolean
   /** its position in the host's order for the next run, counting the tabs that sit out */

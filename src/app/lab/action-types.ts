@@ -11,6 +11,7 @@ import type {
   MetricEvent,
   RunConfig,
   RunConfigInput,
+  SettingValues,
 } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
@@ -36,7 +37,7 @@ export interface RunActions {
   /**
    * Asks the host to start a run in the tabs of the room, or starts simulated workers in this tab.
    */
-  start(config: RunConfigInput, simulated?: boolean): Promise<void>
+  start(config: RunConfigInput, simulated?: boolean, choices?: SettingValues): Promise<void>
   /**
    * Starts a new or continued run, after the extras have added what it needs. Unlike the other
    * actions, it does not log its errors.
@@ -83,6 +84,8 @@ export interface RoomActions {
 /** A run that is about to begin. */
 export interface LaunchRequest {
   config: RunConfigInput & Pick<RunConfig, 'earlierTrainer'>
+  /** What the user has chosen of a complete `config`. The rest may still be adapted to the room. */
+  choices?: SettingValues
   simulated: boolean
   /**
    * `new`: an ordinary start. `agreed`: the tabs have already agreed on which user data to train

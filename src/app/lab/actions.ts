@@ -4,7 +4,7 @@
  */
 
 import type { Run, Tab } from '../../cluster/index.ts'
-import { parseRunConfig, type RunConfigInput, usesBackbone } from '../../engine/index.ts'
+import { parseRunConfig, usesBackbone } from '../../engine/index.ts'
 import type { LabActions, LaunchRequest } from './action-types.ts'
 import { isAssignment } from './lessons/schema.ts'
 import { logAndRethrow, logErrors } from './log-errors.ts'
@@ -28,9 +28,8 @@ export function createActions(
 ): LabActions {
   const getControlledRun = (): Run => (simulation.active ? simulation : tab.coordinator)
 
-  function start(config: RunConfigInput, simulated = false): Promise<void> {
-    return logAndRethrow(() => launch({ config, simulated, kind: 'new' }))
-  }
+  const start: LabActions['start'] = (config, simulated = false, choices) =>
+    logAndRethrow(() => launch({ config, choices, simulated, kind: 'new' }))
 
   /**
    * Starts a run. Every start goes through here, except that of a simulation that resumes from the
@@ -79,9 +78,9 @@ export function createActions(
     await stopSiblingSimulations()
     setSimulated(simulated)
     const { draft: formValues, room } = useLab.getState()
-    const { config } = checkRunDraft(formValues, countTabWorkers({ room, simulated }))
+    const { config, choices } = checkRunDraft(formValues, countTabWorkers({ room, simulated }))
     // Invalid values give no configuration, and the form already shows their errors.
-    if (config) await start(config, simulated)
+    if (config) await start(config, simulated, choices)
   }
 
   return {

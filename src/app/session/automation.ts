@@ -58,7 +58,7 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       if (!runConfig)
         throw new Error(`the form of this tab is not valid: ${JSON.stringify(formResult.issues)}`)
       if (scriptResult) useLab.setState({ settingsNotes: listNoteTexts(scriptResult.notes) })
-      await actions.start(runConfig, simulated)
+      await actions.start(runConfig, simulated, (scriptResult || formResult).choices)
       // Scripts expect the dashboard.
       leaveStartPage()
     },

@@ -50,6 +50,7 @@ import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
 import { syncClassLesson } from '../lessons/follow-class.ts'
 import { addRoomToUrl, readInvalidFields, readRunTabs, syncUrlWithStore } from './address.ts'
+import { getDeviceSecret } from './device-secret.ts'
 import { logPageEvents } from './event-log.ts'
 import { showInitialScreen } from './first-visit.ts'
 import { syncPageTitle } from './page-title.ts'
@@ -206,6 +207,7 @@ async function resolveRoomOptions(address: URL) {
       ? createPeerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
       : offlineSignaling,
     storage: tabStorage,
+    deviceSecret: getDeviceSecret(),
   }
   // Whether the server may suggest this room to its other visitors.
   const maySuggestRoom = hasWebRtc && serverSecret !== '' && secret === '' && isHomeRoom(name)

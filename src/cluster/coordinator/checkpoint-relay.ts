@@ -37,6 +37,7 @@ interface RunControls {
   setSaving(options: { isSaving: boolean }): void
   startFromCheckpoint(config: RunConfigInput, workerCount: number, events?: MetricEvent[]): void
   restoreOwn(workerState: SimulatedWorkerState): void
+  maySendState(): boolean
   onTransferProgress(from: PeerId, stage: string, fraction: number): void
 }
 
@@ -167,9 +168,7 @@ export class CheckpointRelay {
     if (localWaiter) return localWaiter(workerState)
     if (!workerState || !hostId) return
     if (hostId === selfId) return this.addArrivedState(selfId, workerState)
-    // With secure aggregation or differential privacy, the state stays here even if the host asks.
-    const isUnprotected = this.coordinator.getState().run?.config.privacy.id === 'none'
-    if (isUnprotected) await this.sendState(hostId, workerState)
+    if (this.coordinator.maySendState()) await this.sendState(hostId, workerState)
   }
 
   private addArrivedState(from: PeerId, workerState: SimulatedWorkerState): void {

@@ -20,6 +20,8 @@ import { logIgnored } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { WorkerEvent } from '../tab/protocol.ts'
+import { OwnTerms, type TabPlace } from '../terms/own-terms.ts'
+import { RunGuard } from '../terms/run-guard.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
 import { type CoordinatorState, toRunState } from './coordinator-state.ts'
 import { HistoryRelay } from './history-relay.ts'
@@ -47,6 +49,9 @@ const PROGRESS_INTERVAL_MS = 1_000
 const INVALID_MESSAGE = 'it sent a message about runs that makes no sense'
 
 export class RunCoordinator implements Run {
+  /** The terms on which this tab's own data trains. */
+  readonly terms: OwnTerms
+  private readonly guard: RunGuard
   private readonly fields: RoomFields
   private readonly host: RunHost
   private readonly worker: OwnWorker
@@ -80,10 +85,13 @@ export class RunCoordinator implements Run {
     private readonly postOrder: (order: WorkerOrder) => void,
     storage?: TabStorage,
     extras: readonly RoomExtraFields[] = [],
+    place: TabPlace = { roomId: '' },
   ) {
     this.fields = new RoomFields(extras)
     const sentBytes = new SentBytesByWorker(storage)
-    this.worker = new OwnWorker(room, postOrder, sentBytes, storage)
+    this.terms = new OwnTerms(room, place, storage)
+    this.guard = new RunGuard(room, this.terms, storage)
+    this.worker = new OwnWorker(room, postOrder, sentBytes, this.guard, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     const workerBeforeReload = this.worker.readFormerIdentity()
     this.about = { ...this.fields.initialAbout, before: workerBeforeReload }
@@ -106,6 +114,8 @@ export class RunCoordinator implements Run {
       room.onMessage((from, body) => this.onMessage(from, body)),
       room.onLoss((id, reason) => this.host.observer.lossReasons.set(id, reason)),
     ]
+    this.terms.subscribe(() => this.updateAbout(this.terms.getState()))
+    this.updateAbout(this.terms.getState())
     this.onRoomChange()
   }
 
@@ -253,6 +263,11 @@ export class RunCoordinator implements Run {
     const pendingState = this.checkpoints.waitForOwnState()
     this.postOrder({ type: 'save', part })
     return pendingState
+  }
+
+  /** Whether the host may have the state of this tab's worker. */
+  maySendState(): boolean {
+    return this.guard.maySendState
   }
 
   /**
@@ -433,6 +448,7 @@ export class RunCoordinator implements Run {
     }
     // A tab that has lost the room has an empty plan, so this also stops its worker.
     if (status !== previousStatus) this.worker.followPlan(status, { isBusy: this.about.busy })
+    if (status && isAnotherRun) this.terms.forgetDeclinedExcept(status.run)
     this.worker.check()
     this.host.check()
     this.publishState()

@@ -6,6 +6,7 @@
  */
 
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
+import type { RunGuard } from '../terms/run-guard.ts'
 import { listPartners } from '../worker/partners.ts'
 import { type About, isActive, parseFormerIdentity, type RunStatus } from './plan.ts'
 import { chooseLaterCount, type SentBytesByWorker } from './sent-so-far.ts'
@@ -23,12 +24,15 @@ export class OwnWorker {
   private state = initialWorkerState
   /** The room's run, whether or not this tab takes part. */
   private status: RunStatus | null = null
+  /** The roster that the training thread was given last. */
+  private threadMembers: readonly PeerId[] = []
 
   /** @param storage survives a reload of this tab, which then becomes the same worker again */
   constructor(
     private readonly room: Room,
     private readonly postOrder: (order: WorkerOrder) => void,
     private readonly sentBytes: SentBytesByWorker,
+    private readonly guard: RunGuard,
     private readonly storage?: TabStorage,
   ) {}
 
@@ -58,26 +62,73 @@ export class OwnWorker {
     this.room.setPartners(this.listNeededPeers())
     if (status) this.storeIdentity(status)
     this.dispatch({ type: 'planChanged', status, isBusy })
+    if (status) this.reviewMissedRun(status)
+  }
+
+  /**
+   * A run that the host's own worker declines has failed before other tabs hear of it. Their owners
+   * must still learn whether they would have declined it too.
+   */
+  private reviewMissedRun({ run, phase, config, roster }: RunStatus): void {
+    const isMissed = phase === 'failed' && run !== this.lastRunId
+    if (!isMissed || !roster.members.includes(this.room.selfId)) return
+    this.guard.prepare(run, config, roster.members, false)
+    this.guard.review()
   }
 
   /**
    * Looks for what no event reports: links that have opened or broken, and a pause that the worker
-   * has missed.
+   * has missed, and terms that have changed.
    */
   check(): void {
-    if (this.state.name !== 'idle')
-      this.dispatch({ type: 'check', isLinked: this.reachesPartners() })
+    if (this.state.name === 'idle') return
+    if (isActive(this.state.status) && !this.passesGuard()) return
+    this.dispatch({ type: 'check', isLinked: this.reachesPartners() })
   }
 
   dispatch(event: WorkerMachineEvent): void {
+    if (event.type === 'ready') this.guard.update({ batchesPerPass: event.batchesPerPass ?? 1 })
+    if (event.type === 'metrics') this.guard.recordSteps(event.events)
     const previousReport = this.state.report
     const { state, orders } = advanceWorker(this.state, event, {
       selfId: this.room.selfId,
       nowMs: performance.now(),
     })
     this.state = state
-    for (const order of orders) this.postOrder(this.addSentBytes(order))
+    for (const order of orders) {
+      if (!this.admitOrder(order)) return
+      this.postOrder(this.addSentBytes(order))
+    }
     if (this.state.report !== previousReport) this.room.updateOwnTab({ report: this.state.report })
+  }
+
+  /** Shows the guard what an order would change, before the thread gets it. */
+  private admitOrder(order: WorkerOrder): boolean {
+    switch (order.type) {
+      case 'prepare': {
+        // A worker that joins is alone while it prepares, so its future partners count.
+        const { members } = order.joins && this.status ? predictRoster(this.status) : order.roster
+        this.guard.prepare(order.run, order.config, members, order.joins)
+        this.threadMembers = order.roster.members
+        return this.passesGuard()
+      }
+      case 'roster':
+        this.threadMembers = order.roster.members
+        this.guard.update({ members: this.threadMembers })
+        return this.passesGuard()
+      case 'go':
+        this.guard.update({ members: this.threadMembers, isTraining: true })
+        return this.passesGuard()
+      default:
+        return true
+    }
+  }
+
+  /** Leaves the run if it breaks the terms of this tab's data. */
+  private passesGuard(): boolean {
+    const breach = this.guard.review()
+    if (breach) this.dispatch({ type: 'declined', reason: breach.reason })
+    return breach === null
   }
 
   /**

@@ -13,6 +13,8 @@
 import { z } from 'zod'
 import { backendNames, findUserData, numberOrNaN, parseRunConfig } from '../../engine/index.ts'
 import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
+import { deviceSchema } from '../terms/devices.ts'
+import { breachSchema, dataKindSchema, termsSchema } from '../terms/terms.ts'
 import { sentSoFarSchema } from './sent-so-far.ts'
 
 const peerIdSchema = z.string().min(1).max(80)
@@ -195,6 +197,11 @@ const aboutSchema = z.object({
    * if it joins none.
    */
   keepsTo: z.string().max(20).nullable(),
+  device: deviceSchema.nullable(),
+  /** The terms of the tab's own data, for each kind whose terms are not the defaults. */
+  terms: z.partialRecord(dataKindSchema, termsSchema),
+  /** Set if the tab has declined the last run or request, because of its terms. */
+  declined: breachSchema.extend({ kind: dataKindSchema, requestId: z.string().max(64) }).nullable(),
 })
 
 const reportSchema = z.object({
@@ -300,6 +307,9 @@ export const initialAbout: z.output<typeof aboutSchema> = {
   headless: false,
   browser: null,
   keepsTo: null,
+  device: null,
+  terms: {},
+  declined: null,
 }
 
 /** Whether a tab stays out of runs with this data set that others start. */

@@ -46,6 +46,9 @@ describe('starting', () => {
         headless: false,
         browser: null,
         keepsTo: null,
+        device: expect.objectContaining({ canMask: true }),
+        terms: {},
+        declined: null,
       })),
     )
   })

@@ -7,7 +7,7 @@
  *
  * The states are: idle → preparing → linking → ready → training.
  *
- * Every state returns to `idle` when the run is stopped or goes on without this worker, and to
+ * Every state returns to `idle` when the run is stopped, is declined or goes on without this worker, and to
  * `preparing` when the training thread has crashed and was replaced.
  *
  * Some keys on the wire are terse: `status.run` is the run's id, `status.until` the step at which
@@ -56,6 +56,8 @@ export type WorkerMachineEvent =
   | { type: 'check'; isLinked: boolean }
   | { type: 'threadReplaced' }
   | { type: 'leave' }
+  /** The run breaks the terms of this tab's data. */
+  | { type: 'declined'; reason: string }
 
 /** What all states have while the worker is in a run. */
 interface InRun {
@@ -107,6 +109,8 @@ export function advanceWorker(
   switch (event.type) {
     case 'leave':
       return leaveRun(state)
+    case 'declined':
+      return leaveRun(updateReport(state, { failure: `it has declined, because ${event.reason}.` }))
     case 'threadReplaced':
       return prepare(
         state.status,

@@ -17,6 +17,7 @@ import {
   addBytes,
   addPayload,
   type DirectLink,
+  deriveRoomKey,
   LOOPBACK_HOST_PATTERN,
   MAX_MESSAGE_BYTES,
   Room,
@@ -25,6 +26,7 @@ import {
 } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/coordinator.ts'
 import type { WorkerOrder } from '../coordinator/worker-machine.ts'
+import type { TabPlace } from '../terms/own-terms.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import type { RoomExtra } from './room-extra.ts'
 import { listTransferables } from './worker-states.ts'
@@ -61,7 +63,7 @@ export class Tab {
   private getLocalExamples?: (config: RunConfig) => Examples | undefined
 
   constructor(
-    options: RoomOptions,
+    options: RoomOptions & Pick<TabPlace, 'deviceSecret'>,
     private readonly thread: TrainingPort,
     extras: readonly RoomExtra[],
   ) {
@@ -72,6 +74,10 @@ export class Tab {
       (command) => this.postOrder(command),
       options.storage,
       extras,
+      {
+        roomId: deriveRoomKey(options.room, options.secret).rendezvousId,
+        deviceSecret: options.deviceSecret,
+      },
     )
     const isOnServerComputer =
       datasetsUrl === '' || LOOPBACK_HOST_PATTERN.test(new URL(datasetsUrl).hostname)

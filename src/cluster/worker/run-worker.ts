@@ -98,10 +98,11 @@ async function prepareWorker(
 
   // 3. The training loop.
   const hasClassCounts = !usesClientSampling(config) && getTask(config) !== 'regression'
+  const batchOptions = batches.createTrainerOptions(definition, savedState?.batches)
   const trainer = new Trainer({
     ...options,
     savedState,
-    ...batches.createTrainerOptions(definition, savedState?.batches),
+    ...batchOptions,
     ...createExchangeOptions(options, exchange),
     ...createRecoveryOptions(options, exchange, deviceLoader, sharedTensors),
     device,
@@ -122,6 +123,7 @@ async function prepareWorker(
     parameters: sharedTensors.parameters.length,
     shards: data.counts,
     shardSize: data.shardSize,
+    batchesPerPass: 'clients' in batchOptions ? undefined : batchOptions.batches.batchesPerPass,
     checksums,
     selfTest,
   }

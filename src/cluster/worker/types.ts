@@ -90,6 +90,8 @@ export interface TrainingFacts {
    */
   shards: number[][]
   shardSize: number
+  /** The steps of one pass over this worker's shard, from which a run's epsilon follows. */
+  batchesPerPass?: number
   /** Checksums of what each worker computes for itself and all must have alike. */
   checksums: { shards: number; weights: number; datasetOrder?: number }
   selfTest: SelfTest | null

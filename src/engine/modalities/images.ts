@@ -22,7 +22,6 @@ export const images: ModalityDefinition<'images'> = {
     presenceField: 'pictures',
     settings: ['classNames', 'imageSize'],
     requirement: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
-    isSecureByDefault: false,
     weighsByShardSize: false,
     staysWithOwners: false,
     showsExamples: true,

@@ -46,8 +46,6 @@ export interface UserData {
   settings: readonly UserSetting[]
   /** A phrase for messages: what a tab needs to train, and where the user adds it. */
   requirement: string
-  /** whether runs have secure aggregation unless somebody chooses otherwise */
-  isSecureByDefault: boolean
   /** whether algorithms that weigh workers do so by the size of their shards */
   weighsByShardSize: boolean
   /**

@@ -29,7 +29,6 @@ export const tabular: ModalityDefinition<'tabular'> = {
     presenceField: 'table',
     settings: ['table'],
     requirement: 'a table with the columns of this run. Add one under “Learn from a table”',
-    isSecureByDefault: true,
     weighsByShardSize: true,
     staysWithOwners: true,
     showsExamples: false,

@@ -27,7 +27,6 @@ export const text: ModalityDefinition<'text'> = {
     presenceField: 'passages',
     settings: ['classNames', 'testImages'],
     requirement: `at least ${MIN_EXAMPLES} passages of text of its own. Add some under “Your own texts”`,
-    isSecureByDefault: false,
     weighsByShardSize: false,
     staysWithOwners: false,
     showsExamples: false,

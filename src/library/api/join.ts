@@ -5,6 +5,8 @@
  */
 
 import {
+  addProtection,
+  type ChosenTerms,
   isActive,
   type RunState,
   readSettingsResponse,
@@ -25,13 +27,16 @@ import {
   sleep,
   sum,
   type TrainedModel,
+  tryResolveConfig,
 } from '../../engine/index.ts'
-import { announceOwnData, auditOwnData } from '../../extras/own-data/library/bring.ts'
+import { announceOwnData, auditOwnData, getDataKind } from '../../extras/own-data/library/bring.ts'
 import { type OwnData, parseOwnData } from '../../extras/own-data/library/data.ts'
 import { libraryOptionNames } from '../../extras/own-data/library/rows.ts'
+import { parseTerms } from '../../extras/own-data/library/terms.ts'
 import { configureUserDataRun } from '../../extras/own-data/pipeline/prepare.ts'
 import { chooseColumns } from '../../extras/own-data/room/index.ts'
 import { getModelRelay } from '../../extras/own-data/room/model-relay.ts'
+import { countExamples, proposeForRoom } from '../../extras/own-data/room/owners.ts'
 import { getTableSums } from '../../extras/own-data/room/table-sums.ts'
 import { columnChoiceSchema } from '../../extras/own-data/tables/match-tables.ts'
 import { roomExtras } from '../../extras/room.ts'
@@ -59,13 +64,16 @@ export async function joinRoom(
   const { name = '', signal } = options
   if (typeof name !== 'string') throw createArgumentError('name', name, 'text')
   const data = options.data === undefined ? null : parseOwnData(options.data, 'data')
+  if (!data && options.terms !== undefined)
+    throw createArgumentError('terms', options.terms, 'none without data')
+  const terms = parseTerms(options.terms ?? {})
   printWarnings(data?.notes ?? [])
   const address = await findRoom(linkOrCode, options.lab ?? environment.lab, signal)
   const { iceServers = address.iceServers, close = () => {} } =
     (await environment.openWebRtc?.(address.iceServers)) ?? {}
   const room = new ProgramInRoom(environment, { ...address, iceServers }, name, data, close)
   try {
-    await room.enter(signal)
+    await room.enter(terms, signal)
     return room
   } catch (error) {
     await room.leave()
@@ -165,7 +173,7 @@ class ProgramInRoom implements tabswarm.Room {
   }
 
   /** Waits until this tab is in the room, and announces its data. */
-  async enter(signal?: AbortSignal): Promise<void> {
+  async enter(terms: ChosenTerms, signal?: AbortSignal): Promise<void> {
     const { room } = this.tab
     const failOnTimeout = () =>
       this.end(
@@ -177,7 +185,7 @@ class ProgramInRoom implements tabswarm.Room {
     await this.waitUntil(() => room.getState().phase === 'joined', signal).finally(() =>
       clearTimeout(timer),
     )
-    if (this.data) await announceOwnData(this.tab, this.data)
+    if (this.data) await announceOwnData(this.tab, this.data, terms)
   }
 
   get tabs() {
@@ -198,11 +206,8 @@ class ProgramInRoom implements tabswarm.Room {
     const { data } = this
     const tabs = [...this.tab.coordinator.getState().tabs.values()]
     if (!data) return tabs.map(() => 0)
-    if (data.modality === 'tabular') return tabs.flatMap(({ table }) => table?.outline.rows ?? [])
     return tabs
-      .map(({ pictures, passages }) =>
-        data.modality === 'text' ? (passages ?? 0) : sum(pictures.map(({ count }) => count)),
-      )
+      .map((about) => countExamples(about, getDataKind(data)))
       .filter((count) => count >= MIN_EXAMPLES)
   }
 
@@ -249,6 +254,10 @@ class ProgramInRoom implements tabswarm.Room {
       )
     if (!data || choices.dataset !== undefined)
       return resolveWithNotes({ ...choices, workers: this.tabs.length }, options)
+    const kind = getDataKind(data)
+    // A program that turns secure aggregation off agrees to that for its own data, and only for that.
+    if (choices.secureAggregation === false)
+      coordinator.terms.choose(kind, { secureAggregation: false })
     if (data.modality !== 'tabular') {
       const counts = this.countExamplesByTab()
       const classNames =
@@ -259,7 +268,10 @@ class ProgramInRoom implements tabswarm.Room {
         count: sum(counts),
         ownerCount: Math.max(1, counts.length),
       }
-      return configureUserDataRun(facts, choices, options)
+      const protectedChoices = addProtection(choices, proposeForRoom(this.tab, kind), (values) =>
+        tryResolveConfig(values, { ...options, data: facts }),
+      )
+      return configureUserDataRun(facts, protectedChoices, options)
     }
     await chooseColumns(coordinator, data.choice)
     const columnsJson = JSON.stringify(columnChoiceSchema.parse(data.choice))

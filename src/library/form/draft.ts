@@ -37,6 +37,8 @@ export interface CheckedDraft {
   config: RunConfig | null
   /** The error of each invalid field, by path. */
   issues: Record<string, string>
+  /** The values that the user has given. */
+  choices?: SettingValues
 }
 
 /**
@@ -97,8 +99,9 @@ export function resolveDraft(draft: Draft): ResolvedSettings {
 export const resolveDraftConfig = (draft: Draft): RunConfig => resolveDraft(draft).config
 
 export function checkDraft(draft: Draft): CheckedDraft {
-  const { config, issues } = resolveDraft(draft)
+  const { config, issues, choices } = resolveDraft(draft)
   return {
+    choices,
     config: issues.length > 0 ? null : config,
     issues: Object.fromEntries(issues.map(({ field, message }) => [field, message])),
   }

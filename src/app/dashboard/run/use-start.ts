@@ -26,8 +26,8 @@ export function useStartControl(): StartControl {
   const formValues = useLab(({ draft }) => draft)
   const simulated = useLab((state) => state.simulated)
   const workerCount = useLab(countTabWorkers)
-  const config = useMemo(
-    () => checkRunDraft(formValues, workerCount).config,
+  const { config, choices } = useMemo(
+    () => checkRunDraft(formValues, workerCount),
     [formValues, workerCount],
   )
 
@@ -36,7 +36,7 @@ export function useStartControl(): StartControl {
   if (!config) return { hasPermission: true, start: null, hint: headerTexts.controls.invalidHint }
   // If the host refuses, the action has already shown its reason.
   const start = () =>
-    void actions.start(config, simulated).catch(logIgnored('run', 'starting a run'))
+    void actions.start(config, simulated, choices).catch(logIgnored('run', 'starting a run'))
   return { hasPermission: true, start: isRunActive ? null : start, hint: '' }
 }
 

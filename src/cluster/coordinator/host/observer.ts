@@ -4,9 +4,13 @@
  * each tab's `about`, which describes the tab, and each worker's *report*.
  */
 
+import { findUserData, hasSecureAggregation } from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
+import { countDevices, readTerms } from '../../terms/proposal.ts'
+import { findBreach } from '../../terms/terms.ts'
 import type { MetricsRelay } from '../metrics-relay.ts'
 import {
+  type About,
   declinesRun,
   hasPaused,
   type RunStatus,
@@ -129,7 +133,23 @@ export class RoomObserver {
     }
   }
 
-  private listCandidates({ run, config, workers }: RunStatus): Candidate[] {
+  /** Whether a worker would have to decline the run if this tab joined it. */
+  private wouldBreakTerms({ config, roster }: RunStatus, newcomer: About): boolean {
+    const kind = findUserData(config)?.presenceField
+    if (!kind) return false
+    const members = roster.members.map((id) => readAbout(this.findTab(id)?.about))
+    const deviceCount = countDevices([...members, newcomer])
+    const release = {
+      reachesOtherDevices: deviceCount > 1,
+      maskedDevices: hasSecureAggregation(config) ? deviceCount : 0,
+      rho: 0,
+    }
+    const lacksWebCrypto = hasSecureAggregation(config) && !newcomer.device?.canMask
+    return lacksWebCrypto || members.some((about) => findBreach(readTerms(about, kind), release))
+  }
+
+  private listCandidates(status: RunStatus): Candidate[] {
+    const { run, config, workers } = status
     const state = this.room.getState()
     const { latecomers: admitsLatecomers, assignment } = readRoomPlan(state)
     if (!admitsLatecomers) return []
@@ -138,6 +158,7 @@ export class RoomObserver {
       const isAvailable = link === 'open' && about.backend !== null && !about.busy
       if (!isAvailable || assignment.sitOut.includes(id) || !this.fields.hasDataFor(config, about))
         return []
+      if (!status.roster.members.includes(id) && this.wouldBreakTerms(status, about)) return []
       const { before: workerBeforeReload } = about
       if (workerBeforeReload?.run !== run) {
         const staysOut = about.onlyReads || declinesRun(about, config.dataset)

@@ -4,8 +4,9 @@
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
-import type { Command } from 'commander'
-import type { Tab } from '../../../cluster/index.ts'
+import { type Command, Option } from 'commander'
+import { createNumberParser } from '../../../cli/flags/flag-values.ts'
+import { type About, defaultTerms, epsilonRange, type Tab } from '../../../cluster/index.ts'
 import {
   ConfigError,
   ownImageSizes,
@@ -13,8 +14,10 @@ import {
   resolveConfig,
   resolveInputFormat,
 } from '../../../engine/index.ts'
+import { toFlag } from '../../../library/index.ts'
 import { announceOwnData, auditOwnData } from '../library/bring.ts'
 import type { OwnData } from '../library/data.ts'
+import { parseTerms } from '../library/terms.ts'
 import type { TableFlagValues } from '../tables/table-flags.ts'
 import {
   addCellFlags,
@@ -26,14 +29,35 @@ import {
 import { readTables } from './tables/files.ts'
 import { findUserFiles } from './user-data.ts'
 
-/** Adds `--dataset`, and the flags that say how the cells of a table are read. */
+const createSwitch = (flag: string, help: string) =>
+  new Option(`${flag} [boolean]`, help).choices(['true', 'false'])
+
+/** Adds `--dataset`, the terms of that data, and the flags that say how a table's cells are read. */
 export const addWorkerFlags = (command: Command): Command =>
   addCellFlags(
-    command.option(
-      '--dataset <place>',
-      'data of your own, which stays on this machine: table:FILE, folder:PATH or texts:PATH',
-    ),
+    command
+      .option(
+        '--dataset <place>',
+        'data of your own, which stays on this machine: table:FILE, folder:PATH or texts:PATH',
+      )
+      .addOption(
+        createSwitch(
+          '--secure-aggregation',
+          'the data trains only with secure aggregation among three devices or more (default: true)',
+        ),
+      )
+      .addOption(
+        createSwitch('--differential-privacy', 'the data trains only with differential privacy'),
+      )
+      .option(
+        '--max-epsilon <number>',
+        `the largest epsilon of all runs on the data together; implies --differential-privacy (default: ${defaultTerms.maxEpsilon})`,
+        createNumberParser('--max-epsilon', epsilonRange),
+      ),
   )
+
+/** A switch without a value is on. */
+const readSwitch = (value: unknown) => (value === undefined ? undefined : value !== 'false')
 
 /**
  * Reads the worker's data. Returns a function for its tab that announces the data to the room on
@@ -44,8 +68,24 @@ export async function openWorkerData(
   printNote: (sentence: string) => void,
 ) {
   // The worker's own flags are taken out, so that only those for tables remain.
-  const { join, name, cores, backend, state, ...tableFlags } = flags
+  const { join, name, cores, backend, state, ...dataFlags } = flags
+  const { secureAggregation, differentialPrivacy, maxEpsilon, ...tableFlags } = dataFlags
+  const givenTerms = {
+    secureAggregation: readSwitch(secureAggregation),
+    differentialPrivacy: readSwitch(differentialPrivacy),
+    maxEpsilon,
+  }
+  const terms = parseTerms(givenTerms, toFlag)
   if (dataset === undefined) {
+    const [termName, value] =
+      Object.entries(givenTerms).find(([, value]) => value !== undefined) ?? []
+    if (termName)
+      throw new ConfigError([
+        {
+          field: toFlag(termName),
+          message: `got ${value}; allowed only with --dataset, whose terms it sets`,
+        },
+      ])
     refuseTableFlags(tableFlags)
     return null
   }
@@ -60,8 +100,15 @@ export async function openWorkerData(
   for (const note of data.notes) printNote(note)
   let announcement: Promise<void> | undefined
   let checkedLayoutJson = ''
+  let loggedRefusal: About['declined'] = null
   return (tab: Tab, log: (sentence: string) => void) => {
-    announcement ??= announceOwnData(tab, data)
+    announcement ??= announceOwnData(tab, data, terms)
+    const { declined } = tab.coordinator.terms.getState()
+    if (declined && declined !== loggedRefusal)
+      log(
+        `This worker has declined, because ${declined.reason}. ${toFlag(declined.term)} sets this term.`,
+      )
+    loggedRefusal = declined
     const { run } = tab.coordinator.getState()
     if (run && run.config.table !== checkedLayoutJson) {
       checkedLayoutJson = run.config.table

@@ -3,25 +3,37 @@
  * `updateAbout` publishes facts about this tab to the other tabs of the room.
  */
 
-import { isActive, type Tab } from '../../../cluster/index.ts'
-import { PASSAGE_BYTES, type TableLayout, toComparableName } from '../../../engine/index.ts'
+import { type ChosenTerms, type DataKind, isActive, type Tab } from '../../../cluster/index.ts'
+import {
+  modalities,
+  PASSAGE_BYTES,
+  type TableLayout,
+  toComparableName,
+} from '../../../engine/index.ts'
+import { toPublicImageCounts, toPublicPassageCount } from '../room/owners.ts'
 import { getTableSums } from '../room/table-sums.ts'
 import { createClassKey, nameClass } from '../room/taught-classes.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
 import type { OptionNames } from '../tables/table.ts'
 import { buildOwnExamples, listDistinctLabels, type OwnData } from './data.ts'
 
+export const getDataKind = ({ modality }: OwnData): DataKind =>
+  modalities[modality].userData.presenceField
+
 /**
- * Announces a program's data to its room: the outline of its table (columns, but no cells), the
+ * Announces a program's data to its room, with its terms: the outline of its table (columns, but no cells), the
  * number of its text passages, or its number of images in each class. It adds classes that the room
  * lacks. Call it once the tab has joined.
  */
-export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
+export async function announceOwnData(tab: Tab, data: OwnData, terms: ChosenTerms): Promise<void> {
   const { room, coordinator } = tab
+  coordinator.terms.choose(getDataKind(data), terms)
   tab.offerExamples((config) => buildOwnExamples(data, config))
   if (data.modality === 'tabular') return getTableSums(tab).setTable(data.table)
   if (data.modality === 'text')
-    return coordinator.updateAbout({ passages: data.passages.length / PASSAGE_BYTES })
+    return coordinator.updateAbout({
+      passages: toPublicPassageCount(coordinator, data.passages.length / PASSAGE_BYTES),
+    })
   let countedClassesJson = '[]'
   const publishImageCounts = () => {
     const { classes } = coordinator.getState()
@@ -29,9 +41,8 @@ export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
     countedClassesJson = JSON.stringify(classes)
     const countImages = (name: string) =>
       data.labels.filter((label) => toComparableName(label) === toComparableName(name)).length
-    coordinator.updateAbout({
-      pictures: classes.map(({ key, name }) => ({ key, count: countImages(name) })),
-    })
+    const counts = classes.map(({ key, name }) => ({ key, count: countImages(name) }))
+    coordinator.updateAbout({ pictures: toPublicImageCounts(coordinator, counts) })
   }
   coordinator.subscribe(publishImageCounts)
   publishImageCounts()

@@ -7,6 +7,7 @@ import { chooseColumns } from '../room/index.ts'
 import { nameClass, removeClass } from '../room/taught-classes.ts'
 import type { ColumnChoice } from '../tables/match-tables.ts'
 import { configureTables, useNextTables } from './tables/room-tables.ts'
+import { protectLaunch } from './terms/protect-launch.ts'
 
 /**
  * Returns the actions of the screens for own data. If the room's host refuses one, the reason
@@ -29,7 +30,7 @@ const createDataActions = ({ tab, launch, start }: LabActions) => ({
    * Starts a run with the default settings for tables. Its kind is `agreed`, because the tabs have
    * just agreed on the columns.
    */
-  learnFromTables: (options: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
+  learnFromTables: (options: { model?: RunConfigInput['model'] }) =>
     logAndRethrow(async () => {
       const { isSimulated } = useNextTables.getState()
       return launch({
@@ -42,7 +43,10 @@ const createDataActions = ({ tab, launch, start }: LabActions) => ({
   /** For the host: continues from a trained model in a run with `config.workers` tabs. */
   startFrom: (trained: TrainedModel, input: RunConfigInput) =>
     logAndRethrow(() => {
-      const config = parseRunConfig({ ...input, parent: formatParentSetting(trained) })
+      const config = parseRunConfig({
+        ...protectLaunch({ config: input, simulated: false }, tab),
+        parent: formatParentSetting(trained),
+      })
       addToLog(
         'info',
         'If the model has learned from some of these examples before, its test results are too good: they are split anew.',

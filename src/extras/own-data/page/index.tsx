@@ -132,6 +132,10 @@ export const ownDataPage: PageExtra = {
         />
       ),
     },
+    belowHeader: {
+      Content: lazyExport(() => import('./terms/TermsBar.tsx'), 'TermsBar'),
+      when: isOwnDataInUse,
+    },
     belowForm: { Content: OwnDataButtons },
     // The embedding time is not shown for the user's own images, which are embedded in the
     // background.

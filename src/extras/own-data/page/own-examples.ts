@@ -31,6 +31,7 @@ import {
 import { teachTexts } from './images/texts.ts'
 import { buildOwnRowExamples } from './tables/own-table.ts'
 import { agreeOnLayout, getWorkerTables } from './tables/room-tables.ts'
+import { protectLaunch } from './terms/protect-launch.ts'
 import { buildOwnTextExamples } from './text/own-texts.ts'
 
 interface ModalityHandler {
@@ -130,7 +131,8 @@ export async function prepareOwnDataLaunch(
   tab: Tab,
 ): Promise<LaunchRequest> {
   const { simulated: isSimulated, kind, earlierShards: earlierClassCounts } = launch
-  let { config } = launch
+  let config =
+    kind === 'new' && !tab.doAllTabsHaveShards ? protectLaunch(launch, tab) : launch.config
   if (config.dataset === 'own-table' && kind === 'new' && (isSimulated || !tab.doAllTabsHaveShards))
     config = {
       ...config,

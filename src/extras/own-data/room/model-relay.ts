@@ -14,6 +14,7 @@ import {
   type RunStatus,
   readRoomPlan,
   readSafetensors,
+  readTerms,
   writeSafetensors,
 } from '../../../cluster/index.ts'
 import { findUserData, type TrainedModel } from '../../../engine/index.ts'
@@ -105,6 +106,26 @@ export class ModelRelay {
     this.distribute()
   }
 
+  /**
+   * The tabs of one device train without asking their owner, so their model stays on that device
+   * until the terms of all of them allow more.
+   */
+  private mayReceive(id: PeerId, { run, config, roster }: RunStatus): boolean {
+    const { terms } = this.coordinator
+    const kind = findUserData(config)?.presenceField
+    const leavesDevice =
+      terms.devices.includeOthers([id]) && !terms.devices.includeOthers(roster.members)
+    if (!kind || !leavesDevice) return true
+    // With the owner's agreement, a run is charged to the budget as it trains.
+    const release = { reachesOtherDevices: true, maskedDevices: 0, rho: 0 }
+    if (roster.members.includes(this.room.selfId) && terms.admit(kind, release, run)) return false
+    const { tabs } = this.coordinator.getState()
+    return roster.members.every((worker) => {
+      const about = tabs.get(worker)
+      return about !== undefined && !readTerms(about, kind).secureAggregation
+    })
+  }
+
   private distribute(): void {
     const { runStatus: status, room } = this
     if (status?.phase !== 'finished') return
@@ -124,6 +145,7 @@ export class ModelRelay {
     const canSendTo = (id: PeerId) =>
       room.isHost || (id === hostId && this.findSender(status) === selfId)
     for (const { id } of tabs) {
+      if (lacksModel(id) && !this.mayReceive(id, status)) continue
       // A transfer is lost when its channel closes, so that tab has to be served again.
       if (id === selfId || !canSendTo(id) || !room.isConnectedTo([id])) this.servedTabs.delete(id)
       else if (lacksModel(id) && !this.servedTabs.has(id)) {

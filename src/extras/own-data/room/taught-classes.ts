@@ -30,10 +30,17 @@ const taughtClassSchema = z.object({
 /** The classes of the room. Empty if there are none. */
 export const taughtClassesSchema = z.array(taughtClassSchema).max(MAX_TAUGHT_CLASSES)
 
+/** The key under which a tab gives only the total of its images. No class has it. */
+export const ALL_CLASSES_KEY = ''
+
 /** The number of images that a tab has of each class. The images themselves never leave the tab. */
 export const imageCountsSchema = z
-  .array(z.object({ key: classKeySchema, count: z.int().min(0) }))
+  .array(z.object({ key: classKeySchema.or(z.literal(ALL_CLASSES_KEY)), count: z.int().min(0) }))
   .max(MAX_TAUGHT_CLASSES)
+
+/** Whether a tab keeps to itself how many of its images each class has. */
+export const hidesClasses = (counts: ImageCounts): boolean =>
+  counts.some(({ key }) => key === ALL_CLASSES_KEY)
 
 export type TaughtClass = z.output<typeof taughtClassSchema>
 export type ImageCounts = z.output<typeof imageCountsSchema>

@@ -14,7 +14,7 @@ import { useLab } from '../../../../app/api/lab.ts'
 import { getTypedKey, Picture } from '../../../../app/api/widgets.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
-import type { TaughtClass } from '../../room/taught-classes.ts'
+import { hidesClasses, type TaughtClass } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { Camera } from './Camera.tsx'
 import { DrawingPad } from './DrawingPad.tsx'
@@ -195,6 +195,7 @@ function RemoveClassButton({
       sum + (images.find((classCount) => classCount.key === classKey)?.count ?? 0),
     0,
   )
+  const isCountHidden = tabs.some(({ pictures }) => hidesClasses(pictures))
   return (
     <>
       <ActionIcon
@@ -202,7 +203,9 @@ function RemoveClassButton({
         color="gray"
         disabled={isLocked}
         aria-label={teachTexts.remove(name)}
-        onClick={() => (roomImageCount > 0 ? setIsConfirming(true) : removeClass(classKey))}
+        onClick={() =>
+          roomImageCount > 0 || isCountHidden ? setIsConfirming(true) : removeClass(classKey)
+        }
       >
         <XIcon size={14} />
       </ActionIcon>
@@ -211,7 +214,7 @@ function RemoveClassButton({
         onClose={() => setIsConfirming(false)}
         title={teachTexts.removeTitle(name)}
       >
-        <p>{teachTexts.removeText(roomImageCount)}</p>
+        <p>{teachTexts.removeText(isCountHidden ? null : roomImageCount)}</p>
         <Group gap={8} mt={16} justify="flex-end">
           <Button size="sm" variant="default" onClick={() => setIsConfirming(false)}>
             {teachTexts.keep}

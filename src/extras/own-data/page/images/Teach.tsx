@@ -11,6 +11,7 @@ import { AddWorker, WorkerName } from '../../../../app/api/dashboard.ts'
 import { hasWebRtc, useLab } from '../../../../app/api/lab.ts'
 import { HeatTable } from '../../../../app/api/tables.ts'
 import { Card, ClassName } from '../../../../app/api/widgets.ts'
+import { hidesClasses } from '../../room/taught-classes.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Classes } from './Classes.tsx'
 import { listSimulatedFriends } from './friends.ts'
@@ -69,8 +70,18 @@ function ImageCountTable() {
   )
   // The first row has the totals of all tabs.
   const rows = [
-    { name: words.all, self: false, counts: classTotals },
-    ...tabs.map(({ name, self }, i) => ({ name, self, counts: countsByTab[i] })),
+    {
+      name: words.all,
+      self: false,
+      counts: classTotals,
+      isHidden: tabs.some(({ pictures }) => hidesClasses(pictures)),
+    },
+    ...tabs.map(({ name, self, pictures }, i) => ({
+      name,
+      self,
+      counts: countsByTab[i],
+      isHidden: hidesClasses(pictures),
+    })),
   ]
   return (
     <Card title={words.countsTitle} help={words.countsHelp} className="teach-people" gap={8}>
@@ -89,8 +100,11 @@ function ImageCountTable() {
             classTotals[label] / Math.max(1, ...classTotals),
             ...countsByTab.map((tabCounts) => tabCounts[label] / maxCount),
           ],
-          text: (row: number) => String(rows[row].counts[label]),
-          title: (row: number) => words.countCell(rows[row].name, rows[row].counts[label], name),
+          text: (row: number) => (rows[row].isHidden ? '?' : String(rows[row].counts[label])),
+          title: (row: number) =>
+            rows[row].isHidden
+              ? words.hiddenCount(rows[row].name)
+              : words.countCell(rows[row].name, rows[row].counts[label], name),
         }))}
       />
       {simulatedFriends.length > 0 && (

@@ -11,6 +11,7 @@ import { formatPercent, isActive } from '../../../../app/api/base.ts'
 import { PhoneNote } from '../../../../app/api/dashboard.ts'
 import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { findLatestResult } from '../../../../app/api/records.ts'
+import { TermsFields } from '../terms/TermsFields.tsx'
 import { BackboneNote } from './BackboneNote.tsx'
 import { canUseBackbone } from './background-embedding.ts'
 import { useBackbone } from './embeddings.ts'
@@ -85,6 +86,7 @@ function StartControls({ onStart }: { onStart(): void }) {
           ))}
         </Stack>
       )}
+      <TermsFields kind="pictures" />
     </>
   )
 }

@@ -8,6 +8,7 @@ import { toBitmapUrl } from '../../../../app/api/dashboard.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
 import type { ImageShape, TrainedModel } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
+import { getOwnImageCounts } from './own-images.ts'
 import { teachTexts } from './texts.ts'
 
 const { card: words } = teachTexts
@@ -42,7 +43,9 @@ export function buildCardContent(
   { picture, probabilities }: { picture: Uint8Array; probabilities: Float32Array },
 ): CardContent {
   const ownTab = room.tabs.find((tab) => tab.self)
-  const ownClassKeys = ownTab?.pictures.filter(({ count }) => count > 0).map(({ key }) => key) ?? []
+  const ownClassKeys = getOwnImageCounts(room)
+    .filter(({ count }) => count > 0)
+    .map(({ key }) => key)
   // In a simulation, the first worker has this tab's images. A tab that only watched is none of the
   // run's workers.
   const ownWorkerId = run?.simulation ? run.workers[0]?.id : ownTab?.id

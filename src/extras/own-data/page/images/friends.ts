@@ -8,7 +8,7 @@ import type { ShownRoom, ShownTab } from '../../../../app/api/base.ts'
 import type { Examples, RunConfig } from '../../../../engine/index.ts'
 import { resolveOwnImageFormat } from '../../../../engine/index.ts'
 import { generateSketches } from './drawings.ts'
-import { reshapeStoredImage } from './own-images.ts'
+import { getOwnImageCounts, reshapeStoredImage } from './own-images.ts'
 import { teachTexts } from './texts.ts'
 
 /** A tab or a friend that has images. */
@@ -36,11 +36,12 @@ export function listSimulatedFriends({
 }: Pick<ShownRoom, 'tabs' | 'classes'>): Friend[] {
   const [ownTab, ...otherTabs] = tabs
   if (!ownTab || otherTabs.length > 0) return []
+  const ownCounts = getOwnImageCounts({ tabs, classes })
   return classes
     .filter(
       ({ key, name }) =>
         FRIEND_CLASSES.includes(name) &&
-        !ownTab.pictures.some((classCount) => classCount.key === key && classCount.count > 0),
+        !ownCounts.some((classCount) => classCount.key === key && classCount.count > 0),
     )
     .map(({ key, name }, i) => ({
       id: `friend ${name}`,

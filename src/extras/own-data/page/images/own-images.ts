@@ -4,6 +4,7 @@
  */
 
 import { create } from 'zustand'
+import type { ShownRoom } from '../../../../app/api/base.ts'
 import { removeWithUndo, useLab } from '../../../../app/api/lab.ts'
 import {
   backbone,
@@ -19,7 +20,7 @@ import {
 } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
 import { type Pixels, toModelImage, toStoredImage } from '../../pipeline/scale.ts'
-import type { ImageCounts, TaughtClass } from '../../room/taught-classes.ts'
+import { hidesClasses, type ImageCounts, type TaughtClass } from '../../room/taught-classes.ts'
 import { collectEmbeddings, highResolutionByImage } from './embeddings.ts'
 import { readCentralSquare } from './shrink.ts'
 
@@ -98,6 +99,17 @@ export function countImagesByClass(
     key,
     count: ownImages.reduce((count, image) => count + Number(image.key === key), 0),
   }))
+}
+
+/** Returns this tab's number of images in each class, also if it hides them from the room. */
+export function getOwnImageCounts({
+  tabs,
+  classes,
+}: Pick<ShownRoom, 'tabs' | 'classes'>): ImageCounts {
+  const publishedCounts = tabs.find(({ self }) => self)?.pictures ?? []
+  return hidesClasses(publishedCounts)
+    ? countImagesByClass(useOwnImages.getState().pictures, classes)
+    : publishedCounts
 }
 
 export function reshapeStoredImage(data: Uint8Array, shape: ImageShape): Uint8Array {

@@ -14,6 +14,7 @@ import {
   type TrainedModel,
   toOwnImageSettings,
 } from '../../../../engine/index.ts'
+import { hidesClasses } from '../../room/taught-classes.ts'
 import { listSimulatedFriends, type Participant } from './friends.ts'
 import { teachTexts } from './texts.ts'
 
@@ -176,7 +177,9 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
       trainers.flatMap(({ pictures }) => pictures.filter((classCount) => classCount.key === key)),
     ),
   }))
-  const emptyClasses = classes.filter((_, i) => counts[i].count === 0)
+  // A tab with differential privacy may have images of any class.
+  const areCountsKnown = !trainers.some(({ pictures }) => hidesClasses(pictures))
+  const emptyClasses = classes.filter((_, i) => areCountsKnown && counts[i].count === 0)
   // Whether these classes do have images, but only in tabs that would not train.
   const haveUnusedImages = emptyClasses.every(({ key }) =>
     tabs.some(({ pictures }) =>
@@ -185,7 +188,7 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
   )
   const emptyClassNames = emptyClasses.map(({ name }) => name)
   const smallClasses = counts.filter(
-    ({ count }) => count > 0 && count < RECOMMENDED_IMAGES_PER_CLASS,
+    ({ count }) => areCountsKnown && count > 0 && count < RECOMMENDED_IMAGES_PER_CLASS,
   )
   const ownTab = tabs.find((tab) => tab.self)
   const ownCount = sumCounts(ownTab?.pictures ?? [])

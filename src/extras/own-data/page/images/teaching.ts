@@ -29,6 +29,7 @@ import {
 } from '../../../../engine/index.ts'
 import { DEFAULT_ROOM } from '../../../../p2p/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
+import { toPublicImageCounts } from '../../room/owners.ts'
 import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { databaseNames, TabStore } from '../tab-store.ts'
@@ -98,11 +99,12 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     if (storedState.classes.length > 0) leaveStartPage()
   }
   const announceCounts = throttle(SYNC_DELAY_MS, () => {
+    const counts = countImagesByClass(
+      useOwnImages.getState().pictures,
+      useLab.getState().room.classes,
+    )
     coordinator.updateAbout({
-      pictures: countImagesByClass(
-        useOwnImages.getState().pictures,
-        useLab.getState().room.classes,
-      ),
+      pictures: toPublicImageCounts(coordinator, counts),
       backbone: getBackboneStatus(),
     })
   })
@@ -135,6 +137,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
   // images already says that their embeddings are pending.
   startBackgroundEmbedding()
   useOwnImages.subscribe(announceAndSave)
+  coordinator.terms.subscribe(announceCounts)
   useBackbone.subscribe(
     (current, previous) =>
       getBackboneStatus(current) !== getBackboneStatus(previous) && announceAndSave(),

@@ -14,7 +14,7 @@ const formatDuration = (seconds: number) =>
     : `${Math.round(seconds / 60)} minutes`
 const formatList = (names: readonly string[]) => new Intl.ListFormat('en').format(names)
 
-const formatTabs = (tabs: readonly string[]) =>
+export const formatTabs = (tabs: readonly string[]) =>
   tabs.length > 3 ? `${tabs.length} tabs` : formatList(tabs)
 
 export const teachTexts = {
@@ -42,8 +42,8 @@ export const teachTexts = {
   classNameLabel: (name: string) => `Name of class ${name}`,
   remove: (name: string) => `Remove class ${name}`,
   removeTitle: (name: string) => `Remove ${name} for everyone?`,
-  removeText: (count: number) =>
-    `The room has ${formatPictureCount(count)} of this class. They come back if someone adds a class with the same name.`,
+  removeText: (count: number | null) =>
+    `The room ${count === null ? 'may have pictures' : `has ${formatPictureCount(count)}`} of this class. They come back if someone adds a class with the same name.`,
   removeNow: 'Remove',
   keep: 'Keep',
 
@@ -115,6 +115,7 @@ export const teachTexts = {
   friendsHelp: (classNames: readonly string[]) =>
     `You are alone, so simulated friends have drawn ${formatList(classNames)}. Draw something else, and train with them.`,
   all: 'all',
+  hiddenCount: (tabName: string) => `${tabName}: hidden by differential privacy`,
   countCell: (tabName: string, count: number, name: string) =>
     `${tabName}: ${formatPictureCount(count)} of ${name}`,
 

@@ -3,7 +3,7 @@
  * columns and their scales. "Masked" means that they use secure aggregation.
  */
 
-import { Button, Checkbox, Group, NativeSelect, Progress } from '@mantine/core'
+import { Button, Group, NativeSelect, Progress } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useState } from 'react'
 import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
@@ -11,6 +11,7 @@ import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { teachTexts } from '../images/texts.ts'
+import { TermsFields } from '../terms/TermsFields.tsx'
 import { useTableResults } from './learning.ts'
 import { useOwnTable } from './own-table.ts'
 import { useNextTables } from './room-tables.ts'
@@ -27,7 +28,6 @@ export function TrainTables() {
   const hasTable = useOwnTable(({ tabTable }) => tabTable !== null)
   const isTrained = useTableResults(({ trained }) => trained !== null)
   const [model, setModel] = useState<keyof typeof words.models>('')
-  const [usesDifferentialPrivacy, setUsesDifferentialPrivacy] = useState(false)
   // `tableMatch` says which tables can take part (`members`), and their target and feature columns
   // (`selection`).
   const workerCount = tableMatch?.members.length ?? 0
@@ -35,15 +35,11 @@ export function TrainTables() {
   const { learnFromTables } = useDataActions()
   // If the host refuses the run, the user sees a notice, so the error is ignored here.
   const start = () =>
-    void learnFromTables({ model: model || undefined, isPrivate: usesDifferentialPrivacy }).catch(
-      logIgnored('run', 'starting a run'),
-    )
+    void learnFromTables({ model: model || undefined }).catch(logIgnored('run', 'starting a run'))
   const describePrivacy = () => {
     if (isSimulated) return words.simulated
     if (isMasked) return words.masked
-    if (workerCount === 2) return words.twoTables
-    if (workerCount > 2) return words.noMasks
-    return hasTable && words.aloneHint
+    return hasTable && workerCount < 2 && words.aloneHint
   }
   const privacyNote = describePrivacy()
   const firstRunLabel = workerCount > 1 ? words.together : words.alone
@@ -82,22 +78,15 @@ export function TrainTables() {
         )}
       </div>
       {!isLockedByOther && (
-        <>
-          <NativeSelect
-            label={words.model}
-            description={words.modelHelp}
-            value={model}
-            data={Object.entries(words.models).map(([value, label]) => ({ value, label }))}
-            onChange={({ currentTarget }) => setModel(currentTarget.value as typeof model)}
-          />
-          <Checkbox
-            label={words.private}
-            description={words.privateHelp}
-            checked={usesDifferentialPrivacy}
-            onChange={({ currentTarget }) => setUsesDifferentialPrivacy(currentTarget.checked)}
-          />
-        </>
+        <NativeSelect
+          label={words.model}
+          description={words.modelHelp}
+          value={model}
+          data={Object.entries(words.models).map(([value, label]) => ({ value, label }))}
+          onChange={({ currentTarget }) => setModel(currentTarget.value as typeof model)}
+        />
       )}
+      {hasTable && <TermsFields kind="table" />}
       <h3>{words.owners}</h3>
       <ul className="rows">
         {tabs.map(({ id, name, outline }) => (

@@ -142,9 +142,10 @@ export async function agreeOnLayout(
  */
 export async function configureTables(
   tab: Tab,
-  { model, isPrivate }: { model?: RunConfigInput['model']; isPrivate: boolean },
+  { model }: { model?: RunConfigInput['model'] },
 ): Promise<RunConfig> {
   const tableSums = getTableSums(tab)
+  const isPrivate = tab.coordinator.terms.get('table').differentialPrivacy
   const { match, choice, isMasked, isSimulated } = useNextTables.getState()
   const settings: RunConfigInput = {
     ...(model && { model }),

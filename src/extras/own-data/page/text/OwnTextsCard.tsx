@@ -15,6 +15,7 @@ import { addToLog, countSimulatedWorkers, useLab } from '../../../../app/api/lab
 import { findOwnRank } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { MIN_EXAMPLES } from '../../../../engine/index.ts'
+import { TermsFields } from '../terms/TermsFields.tsx'
 import {
   addTextFiles,
   countPassages,
@@ -109,6 +110,7 @@ function TextInputs() {
           : passageCount < minPassages && words.onlyWatching}
       </p>
       <p className="dim">{words.private}</p>
+      <TermsFields kind="passages" />
     </Stack>
   )
 }

@@ -16,6 +16,7 @@ import {
 import type { Tab } from '../../../../cluster/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
+import { toPublicPassageCount } from '../../room/owners.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { databaseNames, TabStore } from '../tab-store.ts'
 import { countPassages, hasTexts, mergeTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
@@ -50,7 +51,7 @@ export function startOwnTextsSync(tab: Tab): void {
   const announcePassages = throttle(THROTTLE_INTERVAL_MS, () => {
     // null tells the room that this tab does not collect texts.
     const passageCount = isCollecting(useLab.getState())
-      ? countPassages(useOwnTexts.getState())
+      ? toPublicPassageCount(coordinator, countPassages(useOwnTexts.getState()))
       : null
     if (passageCount !== announcedPassageCount) coordinator.updateAbout({ passages: passageCount })
     announcedPassageCount = passageCount
@@ -59,6 +60,7 @@ export function startOwnTextsSync(tab: Tab): void {
     const { typed, files } = useOwnTexts.getState()
     void tabStore.put(hasTexts({ typed, files }) ? { typed, files } : null)
   })
+  coordinator.terms.subscribe(announcePassages)
   useOwnTexts.subscribe(() => {
     announcePassages()
     saveTexts()

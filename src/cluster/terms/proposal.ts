@@ -1,0 +1,115 @@
+/*
+ * Chooses a run's protection so that every owner in the room accepts it: the strictest of their
+ * terms. It is only a proposal, made from what tabs say, and each tab still checks it for itself.
+ */
+
+import {
+  convertEpsilonToRho,
+  convertRhoToEpsilon,
+  countBatchesPerPass,
+  countPublicTrainingExamples,
+  findAlgorithm,
+  findDifferentialPrivacy,
+  findNoiseMultiplier,
+  MIN_SECURE_AGGREGATION_WORKERS,
+  type RunConfig,
+  type SettingValues,
+} from '../../engine/index.ts'
+import type { About } from '../coordinator/plan.ts'
+import { type DataKind, defaultTerms, isBudgetCharged, type Terms } from './terms.ts'
+
+/** A tab that would train, with the number of its examples. */
+export interface Owner {
+  about: About
+  exampleCount: number
+}
+
+export interface Proposal {
+  secureAggregation: boolean
+  /** The epsilon that every owner can still afford; undefined if none asks for DP. */
+  targetEpsilon?: number
+  smallestCount: number
+}
+
+/** With less than this left, a run would learn nothing, so its owner is asked for more instead. */
+const MIN_USEFUL_EPSILON = 1
+
+export const readTerms = ({ terms }: Pick<About, 'terms'>, kind: DataKind): Terms =>
+  terms[kind] ?? defaultTerms
+
+export const countDevices = (tabs: readonly Pick<About, 'device'>[]): number =>
+  new Set(tabs.flatMap(({ device }) => device?.id ?? [])).size
+
+/** Whether secure aggregation among these tabs would hide each of their devices. */
+export const canHideDevices = (tabs: readonly Pick<About, 'device'>[]): boolean =>
+  countDevices(tabs) >= MIN_SECURE_AGGREGATION_WORKERS &&
+  tabs.every(({ device }) => device?.canMask)
+
+export function findStrictestTerms(
+  kind: DataKind,
+  owners: readonly Owner[],
+  hasOtherDevices: boolean,
+): Proposal {
+  const abouts = owners.map(({ about }) => about)
+  const epsilons = abouts
+    .map((about) => readTerms(about, kind))
+    .filter(({ differentialPrivacy }) => differentialPrivacy)
+    .map((terms) => findAffordableEpsilon(terms, hasOtherDevices))
+  return {
+    secureAggregation: canHideDevices(abouts),
+    targetEpsilon: epsilons.length > 0 ? Math.min(...epsilons) : undefined,
+    smallestCount: Math.min(...owners.map(({ exampleCount }) => exampleCount)),
+  }
+}
+
+function findAffordableEpsilon(terms: Terms, hasOtherDevices: boolean): number {
+  const { maxEpsilon, spentRho } = terms
+  if (spentRho === 0 || !isBudgetCharged(terms, hasOtherDevices)) return maxEpsilon
+  const epsilonLeft = convertRhoToEpsilon(Math.max(0, convertEpsilonToRho(maxEpsilon) - spentRho))
+  return epsilonLeft >= Math.min(MIN_USEFUL_EPSILON, maxEpsilon / 2) ? epsilonLeft : maxEpsilon
+}
+
+/** The largest value that the setting `noiseMultiplier` allows. */
+const MAX_NOISE_MULTIPLIER = 1_000
+
+/**
+ * Adds the proposed protection to a user's choices. What the user has chosen stays, even if owners
+ * will decline it, and so secure aggregation is left out if a choice rules it out.
+ * @param resolve returns the configuration of some choices, and what is wrong with it
+ */
+export function addProtection(
+  choices: SettingValues,
+  { secureAggregation, targetEpsilon, smallestCount }: Proposal,
+  resolve: (choices: SettingValues) => { config: RunConfig; issues: readonly unknown[] },
+): SettingValues {
+  const isOpen = (name: string) => !(name in choices || 'privacy.id' in choices)
+  let protectedChoices = choices
+  if (targetEpsilon !== undefined && isOpen('differentialPrivacy'))
+    protectedChoices = { ...choices, differentialPrivacy: true }
+
+  if (secureAggregation && isOpen('secureAggregation')) {
+    let maskedChoices: SettingValues = { ...protectedChoices, secureAggregation: true }
+    // Masks cancel only in a global average, so the default of gossip gives way.
+    if (findAlgorithm(resolve(maskedChoices).config.algorithm)?.partners === 'neighbors')
+      maskedChoices = { 'algorithm.id': 'pr-sgd-m', ...maskedChoices }
+    if (resolve(maskedChoices).issues.length === 0) protectedChoices = maskedChoices
+  }
+
+  const { config } = resolve(protectedChoices)
+  // The recipe of tables chooses their noise, because their statistics need a part of the budget.
+  const choosesNoise = config.dataset !== 'own-table' && !('privacy.noiseMultiplier' in choices)
+  if (targetEpsilon === undefined || !choosesNoise || !findDifferentialPrivacy(config))
+    return protectedChoices
+  const batchesPerPass = countBatchesPerPass(
+    countPublicTrainingExamples(smallestCount),
+    config.batchSize,
+  )
+  const noiseMultiplier = findNoiseMultiplier(
+    targetEpsilon,
+    Math.ceil(config.steps / batchesPerPass),
+  )
+  return {
+    ...protectedChoices,
+    'privacy.noiseMultiplier': Math.min(noiseMultiplier, MAX_NOISE_MULTIPLIER),
+  }
+}

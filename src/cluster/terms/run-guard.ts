@@ -1,0 +1,135 @@
+/*
+ * Holds a run to the terms of this tab's data. It stands between the host and the training thread,
+ * and believes only what that thread was given: a host can rewrite a run's status at any time.
+ */
+
+import { z } from 'zod'
+import {
+  findDpSgd,
+  findUserData,
+  hasSecureAggregation,
+  type MetricEvent,
+  type RunConfig,
+} from '../../engine/index.ts'
+import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
+import type { OwnTerms } from './own-terms.ts'
+import type { Breach, Release } from './terms.ts'
+
+const STORAGE_KEY = 'tabswarm-run-budget'
+
+/**
+ * What a run has been charged, so that a worker that returns after a reload does not pay twice.
+ * `epoch` is the number of passes over the shard that it has reported.
+ */
+const chargeSchema = z.object({ run: z.string(), rho: z.number(), epoch: z.number() })
+
+/** The run that the training thread has. */
+interface GuardedRun {
+  id: string
+  config: RunConfig
+  /** The tabs with which the thread exchanges vectors. */
+  members: readonly PeerId[]
+  /** Whether tabs of other devices were in the room when the run began. */
+  isWatched: boolean
+  /** A returning worker may be made to repeat a batch before that shows in its metrics. */
+  minPasses: number
+  /** Null until the thread has loaded its shard. */
+  batchesPerPass: number | null
+  isTraining: boolean
+}
+
+export class RunGuard {
+  private run: GuardedRun | null = null
+  private charge: z.output<typeof chargeSchema>
+
+  constructor(
+    private readonly room: Room,
+    private readonly terms: OwnTerms,
+    private readonly storage?: TabStorage,
+  ) {
+    const storedCharge = storage?.getItem(STORAGE_KEY)
+    this.charge = storedCharge
+      ? chargeSchema.parse(JSON.parse(storedCharge))
+      : { run: '', rho: 0, epoch: 0 }
+  }
+
+  /** @param joins whether the run is under way; otherwise, the thread begins it anew */
+  prepare(id: string, config: RunConfig, members: readonly PeerId[], joins: boolean): void {
+    const isWatched = !joins && this.terms.hasOtherDevicesInRoom
+    if (!joins || this.charge.run !== id) this.charge = { run: id, rho: 0, epoch: 0 }
+    const minPasses = Math.ceil(this.charge.epoch) + 1
+    this.run = {
+      id,
+      config,
+      members,
+      isWatched,
+      minPasses,
+      batchesPerPass: null,
+      isTraining: false,
+    }
+  }
+
+  update(changes: Partial<Pick<GuardedRun, 'members' | 'batchesPerPass' | 'isTraining'>>): void {
+    this.run &&= { ...this.run, ...changes }
+  }
+
+  /** A worker that is made to repeat steps uses its examples again, so the run is charged anew. */
+  recordSteps(events: readonly MetricEvent[]): void {
+    if (!this.run || !findDpSgd(this.run.config)) return
+    for (const event of events) {
+      if (event.type !== 'step') continue
+      if (event.epoch <= this.charge.epoch) this.charge.rho = 0
+      this.charge.epoch = event.epoch
+    }
+    this.storeCharge()
+  }
+
+  /** Returns the term that the run breaks as it is now, or null. A run that trains is charged. */
+  review(): Breach | null {
+    const { run, terms } = this
+    const kind = run && findUserData(run.config)?.presenceField
+    if (!run || !kind) return null
+    const release = this.describeRelease(run)
+    const breach = terms.admit(kind, release, run.id)
+    if (breach || !run.isTraining) return breach
+    const cost = terms.findCost(kind, release)
+    if (cost === 0) return null
+    this.charge.rho += cost
+    terms.spend(kind, cost)
+    this.storeCharge()
+    return null
+  }
+
+  /**
+   * Whether the host may have this worker's state, which holds its model without masks and its
+   * residuals without all of the noise.
+   */
+  get maySendState(): boolean {
+    return this.run?.config.privacy.id === 'none' && this.review() === null
+  }
+
+  private describeRelease(run: GuardedRun): Release {
+    const { devices } = this.terms
+    // The host gets the worker's metrics, whether it trains or not.
+    const { hostId } = this.room.getState()
+    const audience = hostId === null ? run.members : [...run.members, hostId]
+    return {
+      reachesOtherDevices: devices.includeOthers(audience) || run.isWatched,
+      maskedDevices: hasSecureAggregation(run.config) ? devices.count(run.members) : 0,
+      rho: this.computeUnchargedRho(run),
+    }
+  }
+
+  private computeUnchargedRho({ config, batchesPerPass, minPasses }: GuardedRun): number {
+    const { noiseMultiplier } = findDpSgd(config) ?? {}
+    if (!noiseMultiplier) return Number.POSITIVE_INFINITY
+    // With DP, a worker sends nothing while it prepares.
+    if (batchesPerPass === null) return 0
+    const passes = Math.ceil(Math.max(config.steps / batchesPerPass, this.charge.epoch, minPasses))
+    return Math.max(0, passes / (2 * noiseMultiplier * noiseMultiplier) - this.charge.rho)
+  }
+
+  private storeCharge(): void {
+    this.storage?.setItem(STORAGE_KEY, JSON.stringify(this.charge))
+  }
+}
