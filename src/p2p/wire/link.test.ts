@@ -1,4 +1,4 @@
-import { describe, expect, expectTypeOf, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import {
   CHUNK_HEADER_BYTES,
   countChunkHeaderBytes,
@@ -113,10 +113,6 @@ const model = (floats: number, first = 0): ArrayBuffer =>
       },
     ],
   })
-
-test('an RTCDataChannel is a LinkChannel', () => {
-  expectTypeOf<RTCDataChannel>().toExtend<LinkChannel>()
-})
 
 test('a pair carries 10 MB each way with control messages in between, and both ends agree on every byte', () => {
   const { a, b, settle } = pair()

@@ -5,6 +5,7 @@
 
 import type { ShownTab } from '../../../../app/api/base.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
+import { readTerms } from '../../../../cluster/index.ts'
 import {
   countEpochExamples,
   MIN_EXAMPLES,
@@ -23,6 +24,8 @@ const RECOMMENDED_IMAGES_PER_CLASS = 10
 /** Large images are used only if the slowest tab would train on them within this time. */
 const MAX_TRAINING_SECONDS = 60
 const BATCH_SIZE = 16
+/** With differential privacy, every pass over the images needs more noise, so short runs learn more. */
+const DP_STEPS = 20
 
 /**
  * Returns the settings for training a small CNN from scratch. With three tabs that had 24 images
@@ -239,6 +242,10 @@ export function buildNextRunSettings(
   else if (mode.from === 'embeddings')
     config = buildLinearProbeSettings(classNames, workerCount, imageCount)
   else config = buildFineTuningSettings(classNames, workerCount, imageCount)
+  const needsNoise = room.tabs.some(
+    (tab) => wouldTrain(tab) && readTerms(tab, 'pictures').differentialPrivacy,
+  )
+  if (needsNoise && mode.from !== 'fine-tuning') config = { ...config, steps: DP_STEPS }
   return openedModel
     ? {
         startFrom: 'scratch',

@@ -1,16 +1,18 @@
-import { Checkbox, Fieldset, Stack, TextInput } from '@mantine/core'
+import { Checkbox, Stack, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { type DataKind, epsilonRange, roundUpEpsilon } from '../../../../cluster/index.ts'
 import { readNumberInRange } from '../../../../engine/index.ts'
 import { termsTexts as words } from './texts.ts'
 import { useOwnTerms } from './use-terms.ts'
+import './terms.css'
 
 /** The fields in which an owner chooses the terms of their data. No host or lock overrides them. */
 export function TermsFields({ kind }: { kind: DataKind }) {
   const terms = useOwnTerms()
   const { secureAggregation, differentialPrivacy } = terms.get(kind)
   return (
-    <Fieldset legend={words.title(kind)} variant="unstyled">
+    <fieldset className="terms">
+      <legend>{words.title(kind)}</legend>
       <Stack gap={8}>
         <Checkbox
           label={words.secureAggregation}
@@ -26,7 +28,7 @@ export function TermsFields({ kind }: { kind: DataKind }) {
         />
         {differentialPrivacy && <EpsilonField kind={kind} />}
       </Stack>
-    </Fieldset>
+    </fieldset>
   )
 }
 
