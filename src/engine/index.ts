@@ -288,7 +288,7 @@ export {
 
 // Privacy, Byzantine attacks and the defenses against them.
 
-export { DELTA } from './protection/accountant.ts'
+export { computeNoiseDeviation, DELTA, planThresholding } from './protection/accountant.ts'
 export {
   attackNames,
   countAssumedByzantine,
@@ -403,7 +403,11 @@ export {
   recipeNames,
   slowNetworkSettings,
 } from './settings/recipes/named.ts'
-export { buildTableRecipe, DEFAULT_EPSILON } from './settings/recipes/tables.ts'
+export {
+  buildTableRecipe,
+  computeStatisticsRho,
+  DEFAULT_EPSILON,
+} from './settings/recipes/tables.ts'
 export {
   isSettingKept,
   listNoteTexts,

@@ -1,9 +1,9 @@
 /*
  * The layout of a table: which column is the label, and how the other columns become features
  * (standardized numbers and one-hot categories). Each worker of a run has its own table, and all
- * agree on one layout. The layout holds only statistics over all those tables, and nothing about a
- * single row. It is stored as JSON in the setting `table` and with the model, so its keys must not
- * change.
+ * agree on one layout. It holds statistics over all those tables, which are noisy in a run with
+ * differential privacy. It is stored as JSON in the setting `table` and with the model, so its keys
+ * must not change.
  */
 
 import { z } from 'zod'
@@ -46,6 +46,7 @@ const layoutSchema = z
     rows: z.int().min(1),
     label: columnSchema,
     columns: z.array(columnSchema).min(1).max(MAX_COLUMNS),
+    noise: z.object({ rho: z.number().positive(), isPublic: z.boolean() }).optional(),
   })
   .refine((layout) => countTableFeatures(layout) <= MAX_FEATURES)
 
@@ -53,9 +54,12 @@ export type ColumnLayout = z.output<typeof columnSchema>
 /** A layout without `version` has version 1, which stored models and checkpoints still have. */
 export type TableLayout = {
   version?: 2
+  /** With `noise`, this is the sum of the tables' rounded sizes. */
   rows: number
   label: ColumnLayout
   columns: ColumnLayout[]
+  /** The privacy cost of the statistics, as in `PrivacyBudget`. Absent if they are exact. */
+  noise?: { rho: number; isPublic: boolean }
 }
 
 /** Returns the number of features into which a column is encoded. */

@@ -14,13 +14,37 @@ export const DELTA = 1e-5
 
 /**
  * Returns the smallest noise multiplier, rounded up to tenths, with which this many passes over the
- * data stay within an epsilon.
+ * data stay within an epsilon. It is infinite if `spentRho` has used that epsilon up.
  */
-export function findNoiseMultiplier(epsilon: number, passes: number): number {
-  let tenths = 1
-  // The second argument is mu for a noise multiplier of tenths / 10.
-  while (computeDelta(epsilon, (10 * Math.sqrt(passes)) / tenths) > DELTA) tenths++
-  return tenths / 10
+export function findNoiseMultiplier(epsilon: number, passes: number, spentRho = 0): number {
+  const rho = Math.max(0, convertEpsilonToRho(epsilon) - spentRho)
+  return Math.ceil(10 * Math.sqrt(passes / (2 * rho))) / 10
+}
+
+/** Returns the standard deviation of the noise that costs rho, if one example adds at most 1. */
+export const computeNoiseDeviation = (rho: number): number => 1 / Math.sqrt(2 * rho)
+
+/** The share of the rho of a thresholding that pays for its delta, and buys no noise. */
+const RHO_SHARE_FOR_DELTA = 0.05
+/**
+ * Each unit of rho that is counted but not spent lowers the true delta by more than this, for any
+ * epsilon up to 100. The derivative of `computeDelta` by rho is phi(epsilon / mu - mu / 2) / mu,
+ * which is 2.5e-4 at an epsilon of 4, and 6e-6 at 100.
+ */
+const DELTA_PER_RHO = 1e-6
+
+/**
+ * Plans Gaussian thresholding (partition selection; Korolova et al. 2009, Wilkins et al. 2024),
+ * which releases the keys whose noisy count is above a threshold. Each example has one key. A key
+ * of a single example passes with the probability `delta`. A part of rho pays for that, so that
+ * costs still add up in rho alone, however many thresholdings there are.
+ */
+export function planThresholding(rho: number) {
+  const deviation = computeNoiseDeviation((1 - RHO_SHARE_FOR_DELTA) * rho)
+  const delta = DELTA_PER_RHO * RHO_SHARE_FOR_DELTA * rho
+  let hundredths = 0
+  while (normalCdf(-hundredths / 100) > delta) hundredths++
+  return { deviation, delta, threshold: 1 + (hundredths / 100) * deviation }
 }
 
 /**

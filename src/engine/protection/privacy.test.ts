@@ -2,8 +2,14 @@ import { describe, expect, test } from 'vitest'
 import { ConfigError } from '../settings/errors.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
 import type { MetricEvent } from '../trainer/events.ts'
-import { computePrivacyBudget } from '../trainer/privacy-budget.ts'
-import { computeDelta, computeEpsilon } from './accountant.ts'
+import { computePrivacyBudget, describePrivacyCaveats } from '../trainer/privacy-budget.ts'
+import {
+  computeDelta,
+  computeEpsilon,
+  convertEpsilonToRho,
+  DELTA,
+  planThresholding,
+} from './accountant.ts'
 
 describe('the accountant', () => {
   // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon
@@ -38,6 +44,56 @@ describe('the accountant', () => {
     expect(epsilonAfter(79, config, 79 / 78)).toBe(computeEpsilon(2, 2))
     expect(epsilonAfter(0, config, 0)).toBe(0)
     expect(epsilonAfter(79, { ...config, privacy: { id: 'secure-aggregation' } }, 2)).toBeNull()
+  })
+})
+
+describe('the statistics of a table', () => {
+  const column = { name: 'x', kind: 'number', mean: 0, deviation: 1, hasGaps: false }
+  const noise = { rho: 0.21, isPublic: false }
+  const createConfig = (layout: object) =>
+    parseRunConfig({
+      dataset: 'own-table',
+      table: JSON.stringify({ version: 2, rows: 99, label: column, columns: [column], ...layout }),
+      privacy: { id: 'dp', noiseMultiplier: 15.2 },
+    })
+  const passes = [{ type: 'step', rank: 0, step: 100, epoch: 100 } as MetricEvent]
+
+  // dp-accounting's PLDAccountant gives 3.99280 for a GaussianDpEvent(1 / sqrt(2 × 0.21)) and 100
+  // times GaussianDpEvent(15.2). For the single releases of a label and three columns, with the
+  // delta of their thresholds taken off, it gives 3.95785.
+  test('count in epsilon', () => {
+    const config = createConfig({ noise })
+    expect(computePrivacyBudget(config, false, passes)?.epsilon).toBeCloseTo(3.9928, 3)
+    expect(describePrivacyCaveats(config)).toBe('')
+  })
+
+  test('count once in a run that continues a model', () => {
+    const config = createConfig({ noise })
+    const privacy = computePrivacyBudget(config, false, passes)
+    const continued = { ...config, parent: JSON.stringify({ privacy }) }
+    expect(computePrivacyBudget(continued, false, [])?.rho).toBe(privacy?.rho)
+  })
+
+  test('are named as not covered if they have no noise', () => {
+    expect(describePrivacyCaveats(createConfig({}))).toContain('measured without noise')
+  })
+
+  test.each([0.01, 1, 4, 30, 100])('pay for the delta of a threshold at epsilon %d', (epsilon) => {
+    const totalRho = convertEpsilonToRho(epsilon)
+    for (const rho of [totalRho, totalRho / 2, totalRho / 1_000]) {
+      const { deviation, delta } = planThresholding(rho)
+      const mu = Math.sqrt(2 * (totalRho - rho) + 1 / deviation ** 2)
+      expect(computeDelta(epsilon, mu) + delta).toBeLessThan(DELTA)
+    }
+  })
+
+  // The threshold is 1 + deviation × scipy.stats.norm.isf(5e-9), rounded up.
+  test('have a threshold that a single row passes with that delta', () => {
+    expect(planThresholding(0.1)).toEqual({
+      deviation: expect.closeTo(2.2942, 4),
+      delta: expect.closeTo(5e-9, 12),
+      threshold: expect.closeTo(14.16, 1),
+    })
   })
 })
 

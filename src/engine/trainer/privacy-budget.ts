@@ -2,6 +2,7 @@
 
 import { sum } from '../base/sums.ts'
 import { sampleClients } from '../data/clients.ts'
+import { parseTableLayout } from '../data/layout.ts'
 import { parseProvenance } from '../data/provenance.ts'
 import { getDataTraits } from '../modalities/data-traits.ts'
 import { convertRhoToEpsilon } from '../protection/accountant.ts'
@@ -47,15 +48,17 @@ export function computePrivacyBudget(
 ): PrivacyBudget | null {
   const { noiseMultiplier } = findDifferentialPrivacy(config) ?? {}
   if (!noiseMultiplier) return null
-  // The parent is the trained model from which the run began.
-  const parentBudget = parseProvenance(config.parent)?.privacy
+  // The parent is the trained model from which the run began. The run has the parent's layout, so
+  // the parent's budget includes the statistics of a table.
+  const earlierBudget =
+    parseProvenance(config.parent)?.privacy ?? parseTableLayout(config.table)?.noise
   const rho =
-    (parentBudget?.rho ?? 0) +
+    (earlierBudget?.rho ?? 0) +
     countMaxUses(events, config) / (2 * noiseMultiplier * noiseMultiplier)
   return {
     rho,
     epsilon: convertRhoToEpsilon(rho),
-    isPublic: hasPublicNoise(config, isSimulated) || Boolean(parentBudget?.isPublic),
+    isPublic: hasPublicNoise(config, isSimulated) || Boolean(earlierBudget?.isPublic),
   }
 }
 
@@ -86,12 +89,16 @@ function countMaxUses(events: readonly MetricEvent[], config: RunConfig): number
 /** Returns the caveats to show after an epsilon, in parentheses. Usually the text is empty. */
 export function describePrivacyCaveats(config: RunConfig, isPublic?: boolean): string {
   const parent = parseProvenance(config.parent)
+  const layout = parseTableLayout(config.table)
   const caveats = [
     isPublic && 'public noise: it follows from the seed, and hides nothing from whoever knows that',
     parent &&
       (parent.privacy
         ? 'includes the earlier runs with noise'
         : 'does not cover the model from which the run began'),
+    layout &&
+      !layout.noise &&
+      'does not cover the categories and scales of the columns, which were measured without noise',
   ].filter(Boolean)
   return caveats.length > 0 ? ` (${caveats.join('; ')})` : ''
 }

@@ -82,7 +82,7 @@ export function suggestImageFormat(input: StageInput): StageLayers {
 function suggestForTables(
   data: UserDataFacts & { modality: 'tabular' },
   workers: number,
-  { run, layerValues }: StageInput,
+  { run, layerValues, targetEpsilon }: StageInput,
 ): StageLayers {
   const { layout } = data
   const { privacy, ...tableRecipe } = buildTableRecipe(layout, workers)
@@ -103,7 +103,11 @@ function suggestForTables(
       ...(run.model === 'mlp-ple' &&
         buildTableMlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),
       ...(findDifferentialPrivacy(run) &&
-        buildTableDpRecipe(layout, smallestShardRows, { steps: chosenSteps, batchSize })),
+        buildTableDpRecipe(layout, smallestShardRows, {
+          steps: chosenSteps,
+          batchSize,
+          targetEpsilon,
+        })),
       trainImages,
       partition: data.ownerCount > 0 ? 'owners' : undefined,
     }),

@@ -5,8 +5,9 @@
 
 import { countBatchesPerPass } from '../../data/batches.ts'
 import type { TableLayout } from '../../data/layout.ts'
-import { findNoiseMultiplier } from '../../protection/accountant.ts'
+import { convertEpsilonToRho, findNoiseMultiplier } from '../../protection/accountant.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
+import { countPublicTrainingExamples } from '../../protection/public-size.ts'
 import type { RunConfigInput } from '../fields/index.ts'
 import { countEpochExamples, countTrainingExamples } from './epoch.ts'
 
@@ -98,21 +99,33 @@ export const DEFAULT_EPSILON = 4
 /** The largest value that the setting `noiseMultiplier` allows. */
 const MAX_NOISE_MULTIPLIER = 1_000
 
+/** The share of the target's rho that the statistics of the columns take. Training gets the rest. */
+const STATISTICS_SHARE = 0.5
+
+/** Returns the rho that a run with differential privacy spends on its layout. */
+export const computeStatisticsRho = (targetEpsilon = DEFAULT_EPSILON): number =>
+  roundToTwoDigits(STATISTICS_SHARE * convertEpsilonToRho(targetEpsilon))
+
 /**
  * Returns what DP-SGD changes in `buildTableRecipe`: few passes, and a noise multiplier with which
- * the smallest table reaches the target epsilon.
+ * the smallest table reaches the target epsilon, together with the statistics in the layout.
  */
 export function buildTableDpRecipe(
-  { rows }: TableLayout,
+  { rows, noise }: TableLayout,
   smallestTableRows: number,
-  choices: { steps?: number; batchSize: number },
+  choices: { steps?: number; batchSize: number; targetEpsilon?: number },
 ) {
-  const { steps = countTrainingExamples(rows) < MANY_ROWS ? 100 : 300, batchSize } = choices
-  const batchesPerPass = countBatchesPerPass(countTrainingExamples(smallestTableRows), batchSize)
-  const passes = Math.ceil(steps / batchesPerPass)
+  const {
+    steps = countTrainingExamples(rows) < MANY_ROWS ? 100 : 300,
+    batchSize,
+    targetEpsilon = DEFAULT_EPSILON,
+  } = choices
+  const passes = Math.ceil(
+    steps / countBatchesPerPass(countPublicTrainingExamples(smallestTableRows), batchSize),
+  )
   const noiseMultiplier = Math.min(
     MAX_NOISE_MULTIPLIER,
-    findNoiseMultiplier(DEFAULT_EPSILON, passes),
+    findNoiseMultiplier(targetEpsilon, passes, noise?.rho),
   )
   return {
     steps,

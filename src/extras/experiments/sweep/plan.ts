@@ -122,11 +122,10 @@ class Planner {
       'steps' in overrides
         ? removeDraftFields(mergeDrafts(entries), 'epochs')
         : mergeDrafts(entries)
-    const resolved = this.issues.resolve(
-      entries,
-      { ...this.denseBaselineSettings, ...writtenDraft, ...overrides },
-      this.options,
-    )
+    const draft = { ...this.denseBaselineSettings, ...writtenDraft, ...overrides }
+    let resolved = this.issues.resolve(entries, draft, this.options)
+    const privateOptions = resolved && data?.addNoisyLayout(resolved.config, this.options)
+    if (privateOptions) resolved = this.issues.resolve(entries, draft, privateOptions)
     if (!resolved) return null
     const { config } = resolved
     const control = entries.find((entry) => entry.control)?.control

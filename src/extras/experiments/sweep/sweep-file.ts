@@ -65,6 +65,12 @@ export interface SweepFile {
 export interface SweepData {
   options: Pick<ResolveOptions, 'data' | 'detectedValues'>
   /**
+   * Returns the options for a run on tables with differential privacy, which has a noisy layout of
+   * its own. Returns null for other runs.
+   * @throws LabError
+   */
+  addNoisyLayout(config: RunConfig, options: ResolveOptions): ResolveOptions | null
+  /**
    * Returns a run's key, which changes with the examples: its settings alone do not say what is in
    * a file.
    */

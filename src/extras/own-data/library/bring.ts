@@ -21,9 +21,9 @@ export const getDataKind = ({ modality }: OwnData): DataKind =>
   modalities[modality].userData.presenceField
 
 /**
- * Announces a program's data to its room, with its terms: the outline of its table (columns, but no cells), the
- * number of its text passages, or its number of images in each class. It adds classes that the room
- * lacks. Call it once the tab has joined.
+ * Announces a program's data and its terms to its room: the schema of its table (columns, but no
+ * cells), the number of its text passages, or its number of images in each class. It adds classes
+ * that the room lacks. Call it once the tab has joined.
  */
 export async function announceOwnData(tab: Tab, data: OwnData, terms: ChosenTerms): Promise<void> {
   const { room, coordinator } = tab

@@ -165,10 +165,10 @@ describe('the split', () => {
 
 describe('differential privacy', () => {
   // Epsilon at delta 1e-5 is from dp-accounting's PLDAccountant, for a GaussianDpEvent(3) that is
-  // composed so many times.
+  // composed so many times, and a GaussianDpEvent(1 / sqrt(2 × 0.21)) for the statistics.
   it.each([
-    { sizes: [200, 75, 120], uses: 14, epsilon: 5.66471 },
-    { sizes: [200, 15, 120], uses: 40, epsilon: 10.66952 },
+    { sizes: [200, 75, 120], uses: 14, epsilon: 6.52507 },
+    { sizes: [200, 15, 120], uses: 40, epsilon: 11.28504 },
   ])(
     'counts how often a row is really used, with tables of $sizes',
     async ({ sizes, uses, epsilon }) => {
@@ -178,6 +178,7 @@ describe('differential privacy', () => {
         steps: 40,
         batchSize: 16,
         privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 3 },
+        repeatableNoise: true,
       })
       const batches: number[][] = take.mock.results.map(({ value }) => [...value.targets])
       expect(batches.every((targets) => new Set(targets).size === targets.length)).toBe(true)
@@ -193,6 +194,7 @@ describe('differential privacy', () => {
     async (length) => {
       const { summary } = await train(await owners((a, b) => a + b > 0), {
         ...length,
+        repeatableNoise: true,
         privacy: { id: 'secure-aggregation-and-dp' },
       })
       expect(summary.epsilon).toBeCloseTo(4, 0)

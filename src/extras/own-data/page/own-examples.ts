@@ -136,9 +136,7 @@ export async function prepareOwnDataLaunch(
   if (config.dataset === 'own-table' && kind === 'new' && (isSimulated || !tab.doAllTabsHaveShards))
     config = {
       ...config,
-      table: JSON.stringify(
-        await agreeOnLayout(tab, isSimulated ? parseRunConfig(config).workers : null),
-      ),
+      table: JSON.stringify(await agreeOnLayout(tab, parseRunConfig(config), isSimulated)),
     }
   if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
     config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }

@@ -22,6 +22,7 @@ import {
   tryResolveConfig,
   type UserDataFacts,
 } from '../../../engine/index.ts'
+import type { AgreedLayout } from '../tables/noisy/layout.ts'
 import { addTableSums } from '../tables/sums.ts'
 import {
   type ExamplePool,
@@ -39,6 +40,8 @@ export type UserDataSource = UserDataFacts & {
   load(config: RunConfig): ExamplePool | Promise<ExamplePool>
   /** draws the images on which their mean and standard deviation are measured */
   sample?: ImageSampler
+  /** Measures tables for a run with differential privacy. Absent if their layout is given. */
+  measureWithNoise?(config: RunConfig, options: ResolveOptions): AgreedLayout
 }
 
 export type PreparedRun = PartitionedExamples & { config: RunConfig }
@@ -51,8 +54,15 @@ export type PreparedRun = PartitionedExamples & { config: RunConfig }
 export async function prepareUserDataRun(
   source: UserDataSource,
   settings: object,
-  options?: ResolveOptions,
+  options: ResolveOptions = {},
 ): Promise<PreparedRun & { resolved: ResolvedSettings }> {
+  const noisyData =
+    source.measureWithNoise &&
+    measureForPrivateRun(
+      source,
+      resolveConfig(settings, { ...options, data: source }).config,
+      options,
+    )
   let cachedPartition: PartitionedExamples | undefined
   // The partition is computed once, because it does not depend on the choice of the model.
   const getPartition = async (config: RunConfig) =>
@@ -67,7 +77,7 @@ export async function prepareUserDataRun(
     config: baseConfig,
     notes,
     resolved: resolvedSettings,
-  } = await configureUserDataRun(source, settings, options, crossValidate)
+  } = await configureUserDataRun(noisyData ?? source, settings, options, crossValidate)
   const measuredImageStatistics =
     baseConfig.imageStatistics === 'auto' &&
     source.sample &&
@@ -81,8 +91,23 @@ export async function prepareUserDataRun(
     ...partition,
     config,
     resolved: resolvedSettings,
-    notes: [...source.notes, ...partition.notes, ...notes],
+    notes: [...source.notes, ...(noisyData?.notes ?? []), ...partition.notes, ...notes],
   }
+}
+
+/**
+ * Returns the facts about tables with a noisy layout, or null if the run needs none.
+ * @throws LabError `dataset` or `partition`
+ */
+export function measureForPrivateRun(
+  source: UserDataSource,
+  config: RunConfig,
+  options: ResolveOptions,
+) {
+  if (source.modality !== 'tabular' || !source.measureWithNoise) return null
+  return (
+    findDifferentialPrivacy(config) && { ...source, ...source.measureWithNoise(config, options) }
+  )
 }
 
 /**
@@ -96,12 +121,13 @@ export async function configureUserDataRun(
   options: ResolveOptions = {},
   crossValidate?: (config: RunConfig) => Promise<bigint[]>,
 ) {
-  let resolvedSettings = resolveConfig(settings, { ...options, data })
+  let resolvedSettings = resolveWithData(data, settings, options)
   const notes = describeSurprisingDefaults(data, resolvedSettings, options)
   if (
     crossValidate &&
     canChooseModel({ ...options.file?.values, ...resolvedSettings.choices }) &&
     data.modality === 'tabular' &&
+    !findDifferentialPrivacy(resolvedSettings.config) &&
     shouldCrossValidate(data.layout)
   ) {
     const { model, rows: validatedRowCount } = chooseValidatedModel(
@@ -123,6 +149,15 @@ export async function configureUserDataRun(
     resolved: resolvedSettings,
     notes: [...listNoteTexts(resolvedSettings.notes), ...notes],
   }
+}
+
+/** A layout that was measured with noise replaces the one that stored settings may have. */
+function resolveWithData(data: UserDataFacts, settings: object, options: ResolveOptions) {
+  if (data.modality !== 'tabular' || !data.layout.noise)
+    return resolveConfig(settings, { ...options, data })
+  const { table: _, ...otherSettings } = settings as { table?: unknown }
+  const detectedValues = { ...options.detectedValues, table: JSON.stringify(data.layout) }
+  return resolveConfig(otherSettings, { ...options, data, detectedValues })
 }
 
 /**

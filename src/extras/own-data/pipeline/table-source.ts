@@ -1,20 +1,33 @@
 /*
  * Makes a data source of tables that are all in this process, for a simulated run. They agree on a
- * layout (the columns with their scales and categories) just as the tabs of a room would.
+ * layout (the columns with their scales and categories) just as the tabs of a room would. The
+ * source's own layout is exact, and serves for notes. A run with differential privacy gets another
+ * one from `measureWithNoise`.
  */
 
 import {
+  computeStatisticsRho,
+  findDifferentialPrivacy,
   formatNameList,
   isRegressionLayout,
   LabError,
   MIN_EXAMPLES,
+  parseTableLayout,
+  type ResolveOptions,
+  type RunConfig,
+  randomStream,
+  roundDownCount,
+  secretStream,
   sum,
   type TableLayout,
 } from '../../../engine/index.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
 import { encodeTable } from '../tables/encode.ts'
 import { type ColumnChoice, matchTables, type TableMatch } from '../tables/match-tables.ts'
+import { type AgreedLayout, measureNoisyLayout } from '../tables/noisy/layout.ts'
+import { askLocalOwners } from '../tables/noisy/questions.ts'
 import { getTableOutline, MIN_ROWS_PER_CATEGORY } from '../tables/outline.ts'
+import { getTableSchema } from '../tables/schema.ts'
 import {
   addTableSums,
   buildTableLayout,
@@ -22,10 +35,11 @@ import {
   selectLabeledRows,
 } from '../tables/sums.ts'
 import { createNameLookup, type OptionNames, type Table, toNameKey } from '../tables/table.ts'
+import { type ExamplePool, partitionExamples } from './partition-examples.ts'
 import type { UserDataSource } from './prepare.ts'
 
 export type TableSource = Extract<UserDataSource, { modality: 'tabular' }> & {
-  /** the rows with a target, of each table that takes part */
+  /** the tables that take part */
   tables: Table[]
 }
 
@@ -91,27 +105,44 @@ export function createTableSource(
       ),
     ),
   ]
-  const rowOwners =
-    getRowOwners?.(tables[0]) ??
-    (areOwned
-      ? tables.flatMap(({ rows }, owner) => new Array<number>(rows).fill(owner))
-      : undefined)
-  const owners = rowOwners && Uint32Array.from(rowOwners)
-  const ownerCount = new Set(owners).size
+  const listOwners = (labeledTables: readonly Table[]) => {
+    if (getRowOwners) return Uint32Array.from(getRowOwners(labeledTables[0]))
+    if (!areOwned) return undefined
+    return Uint32Array.from(
+      labeledTables.flatMap(({ rows }, owner) => new Array<number>(rows).fill(owner)),
+    )
+  }
+  const ownerCount = new Set(listOwners(tables)).size
+  const load = ({ table: layoutJson, partition, workers }: RunConfig): ExamplePool => {
+    const runLayout = parseTableLayout(layoutJson) ?? layout
+    const labeledTables = participatingTables.map((table) =>
+      selectLabeledRows(table, runLayout.label),
+    )
+    return {
+      parts: labeledTables.map((table) => encodeTable(table, runLayout)),
+      areShards: partition === 'owners' && workers === ownerCount && ownerCount === tables.length,
+      owners: listOwners(labeledTables),
+    }
+  }
+  const measureWithNoise = (config: RunConfig, resolveOptions: ResolveOptions) => {
+    const noisy = agreeOnLayoutLocally(participatingTables, columnChoice, config, resolveOptions)
+    const noisyConfig = { ...config, table: JSON.stringify(noisy.layout) }
+    // The noise of training is planned for the smallest shard, which depends on the partition.
+    const { shards } = partitionExamples(load(noisyConfig), noisyConfig)
+    const minRows = roundDownCount(Math.min(...shards.map(({ labels }) => labels.length)))
+    return { layout: noisy.layout, minRows, notes: noisy.notes }
+  }
   return {
     modality: 'tabular',
     layout,
-    tables,
+    tables: participatingTables,
     notes,
     ownerCount,
     minRows: Math.min(...tables.map(({ rows }) => rows)),
     // The masks of secure aggregation need WebCrypto.
     canMask: globalThis.crypto.subtle !== undefined,
-    load: ({ partition, workers }) => ({
-      parts: tables.map((table) => encodeTable(table, layout)),
-      areShards: partition === 'owners' && workers === ownerCount && ownerCount === tables.length,
-      owners,
-    }),
+    load,
+    ...(!options.layout && { measureWithNoise }),
   }
 }
 
@@ -147,7 +178,9 @@ export function describeTables({ layout: { label, columns }, tables }: TableSour
   return [
     `Predicts ${label.name} (${targetDescription}) from ${formatCountWithNoun(columns.length, 'column')}: ${joinNames(columns.map(({ name }) => name))}.`,
     `Rows: ${joinNames(
-      tables.map(({ name, rows }) => `${name} ${rows.toLocaleString('en-US')}`),
+      tables.map(
+        (table) => `${table.name} ${selectLabeledRows(table, label).rows.toLocaleString('en-US')}`,
+      ),
       '; ',
     )}. A fifth is set aside to evaluate on.`,
   ]
@@ -160,25 +193,34 @@ const joinNames = (names: readonly string[], separator = ', ') =>
 
 /**
  * Computes the layout of local tables, with the same result as tabs that have one each.
+ * @param config the run for which it is; with differential privacy, the statistics get noise
  * @throws LabError `dataset` if nothing can be learned from them
  */
 export function agreeOnLayoutLocally(
   tables: readonly Table[],
   columnChoice: ColumnChoice,
-): { match: TableMatch; layout: TableLayout; members: Table[] } {
+  config?: Pick<RunConfig, 'privacy' | 'repeatableNoise' | 'seed'>,
+  { targetEpsilon, isSimulated = true }: ResolveOptions = {},
+): AgreedLayout & { match: TableMatch; members: Table[] } {
+  const hasNoise = config !== undefined && findDifferentialPrivacy(config) !== null
+  const describeTable = hasNoise ? getTableSchema : getTableOutline
   const match = matchTables(
-    tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
+    tables.map((table) => ({ name: table.name, outline: describeTable(table) })),
     columnChoice,
   )
   const { selection, problem } = match
   if (!selection) throw new LabError('dataset', String(problem))
-  const participatingTables = match.members.map((position) => tables[position])
-  return {
-    match,
-    members: participatingTables,
-    layout: buildTableLayout(
-      selection,
-      addTableSums(participatingTables.map((table) => computeTableSums(table, selection))),
-    ),
+  const members = match.members.map((position) => tables[position])
+  if (!hasNoise) {
+    const sums = addTableSums(members.map((table) => computeTableSums(table, selection)))
+    const minRows = Math.min(...members.map(({ rows }) => rows))
+    return { match, members, layout: buildTableLayout(selection, sums), minRows, notes: [] }
   }
+  const isPublic = isSimulated && config.repeatableNoise
+  const owners = members.map((table, rank) => ({
+    table,
+    random: isPublic ? randomStream(config.seed, 'table statistics', rank) : secretStream(),
+  }))
+  const noise = { rho: computeStatisticsRho(targetEpsilon), isPublic }
+  return { match, members, ...askLocalOwners(measureNoisyLayout(selection, noise), owners) }
 }

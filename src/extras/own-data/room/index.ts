@@ -31,16 +31,21 @@ const aboutSchema = z.object({
    * train on own texts.
    */
   passages: countSchema.nullable(),
-  /** The outline of the tab's table, and whether its browser supports secure aggregation. */
+  /**
+   * The schema of the tab's table (tables/schema.ts), and whether its browser supports secure
+   * aggregation.
+   */
   table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable(),
   /**
    * Set while the tab requests the column statistics of the room's tables (table-sums.ts). `about`
-   * is a hash of the participants and their columns.
+   * is a hash of the participants and their columns. `rho` is the privacy cost of all answers
+   * together; without it, they have no noise.
    */
   asksSums: z
     .object({
       id: z.string().max(64),
       about: z.string().max(64),
+      rho: z.number().min(1e-9).optional(),
       validation: z.object({ table: z.string().max(60_000), seed: z.int() }).optional(),
     })
     .nullable(),

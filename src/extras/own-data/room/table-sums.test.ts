@@ -7,6 +7,7 @@ import { Room } from '../../../p2p/index.ts'
 import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
 import { generateFlats } from '../tables/tables.fixture.ts'
 import { chooseColumns, ownDataInRoom } from './index.ts'
+import { waitForAgreement } from './table-sums.fixture.ts'
 import { TableSums } from './table-sums.ts'
 
 const world = freshWorld(ownDataInRoom)
@@ -18,39 +19,9 @@ const towns = Array.from({ length: 12 }, (_, i) =>
   generateFlats(`Town ${i}`, 40 + 10 * i, i, 20 + 5 * i),
 )
 
-/**
- * Lets the clock run, and the browser's cryptography work, until the tabs have agreed or given up.
- */
 async function agreed({ sums }: { sums: TableSums }): Promise<TableLayout | string> {
-  let result: TableLayout | string | undefined
-  sums.agreeOnLayout().then(
-    (layout) => (result = layout),
-    (error: Error) => (result = error.message),
-  )
-  while (result === undefined) {
-    await world.settle(50)
-    await Promise.all(working.splice(0))
-  }
-  await world.settle(2_000)
-  return result
-}
-
-/** Cryptography takes real time, in which the tests' clock must stand still. */
-const working: Promise<unknown>[] = []
-for (const name of [
-  'generateKey',
-  'exportKey',
-  'importKey',
-  'deriveBits',
-  'deriveKey',
-  'encrypt',
-] as const) {
-  const real = crypto.subtle[name].bind(crypto.subtle) as (...given: unknown[]) => Promise<never>
-  vi.spyOn(crypto.subtle, name).mockImplementation((...given: unknown[]) => {
-    const work = real(...given)
-    working.push(work)
-    return work
-  })
+  const result = await waitForAgreement(world, sums.agreeOnLayout({ privacy: { id: 'none' } }))
+  return typeof result === 'string' ? result : result.layout
 }
 
 async function room(tabs: number, tables: number, seed = 1) {
@@ -90,8 +61,8 @@ it('masks the sums differently each time, once there are three tables', async ()
       Room.prototype.sendData.call(pages[1].room, to, kind, frame)
     })
     await agreed(pages[0])
-    // After a key for each of the two partners comes the first share of the sums.
-    return frames[2]
+    // The last frames have the share of the sums for each of the two partners, and then the totals.
+    return frames[frames.length - 4]
   }
   const [first, second] = [await sent(), await sent()]
   expect(first.filter((byte, i) => byte === second[i]).length).toBeLessThan(0.1 * first.length)
@@ -160,7 +131,7 @@ it('sends no sums to a tab that may not start runs, or that asks for other tabs 
   expect(send).not.toHaveBeenCalled()
 })
 
-it('refuses a table whose outline is too large for the room', async () => {
+it('refuses a table whose schema is too large for the room', async () => {
   const pages = await room(2, 0)
   const columns = Array.from({ length: 1_000 }, (_, i) => ({
     name: `${i} ${'long '.repeat(18)}`,

@@ -1,10 +1,10 @@
 /*
  * How the tabs of a room agree on a layout (the columns with their scales and categories) before a
- * run on tables. Each tab publishes the outline of its table (column names and kinds, but no
- * cells), and from these every tab derives the same columns. The tab that starts the run then
- * requests the sums from which the scales follow. The tabs add them up in one round of secure
- * aggregation, so that nobody learns the sums of a single table. A second round adds up their
- * cross-validation results, which choose the model.
+ * run on tables. Each tab publishes the schema of its table (column names and kinds, but no cells),
+ * and from these every tab derives the same columns. The tab that starts the run then requests the
+ * categories and the sums from which the scales follow, with noise if the run has differential
+ * privacy. The tabs add the sums up by secure aggregation, so that nobody learns those of a single
+ * table. A second request adds up their cross-validation results, which choose the model.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -19,52 +19,37 @@ import {
   readRoomPlan,
 } from '../../../cluster/index.ts'
 import {
-  buildTableRecipe,
+  ConfigError,
+  computeStatisticsRho,
+  findDifferentialPrivacy,
   getErrorMessage,
+  isPrivacySwitch,
+  LabError,
   logIgnored,
   MIN_SECURE_AGGREGATION_WORKERS,
   modalities,
-  parseRunConfig,
-  parseTableLayout,
+  parseChoices,
   type ResolveOptions,
-  RosterChanged,
-  shouldCrossValidate,
-  type TableLayout,
+  type RunConfig,
+  tryResolveConfig,
 } from '../../../engine/index.ts'
-import {
-  Exchange,
-  listGatherPartners,
-  MAX_MESSAGE_BYTES,
-  type PeerId,
-  type Room,
-} from '../../../p2p/index.ts'
+import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 import { configureUserDataRun } from '../pipeline/prepare.ts'
-import { computeValidationSums, createEmptyValidationSums } from '../pipeline/validation.ts'
-import { encodeTable } from '../tables/encode.ts'
 import {
   type ColumnChoice,
   guessLabelColumn,
-  isCompatibleWithLayout,
   matchTables,
   type NamedOutline,
   type TableMatch,
 } from '../tables/match-tables.ts'
-import { getTableOutline } from '../tables/outline.ts'
-import {
-  buildTableLayout,
-  computeTableSums,
-  recoverSumsFromLimbs,
-  splitSumsIntoLimbs,
-} from '../tables/sums.ts'
+import type { AgreedLayout } from '../tables/noisy/layout.ts'
+import { getTableSchema } from '../tables/schema.ts'
 import { createNameLookup, type Table } from '../tables/table.ts'
+import { answerRequest, type SumsRequest } from './table-answers.ts'
+import { MAX_JSON_CHARACTERS, TableRound, TOO_LONG_MESSAGE } from './table-round.ts'
 
 /** Long enough to open channels over a slow network. */
 const SUMS_TIMEOUT_MS = 30_000
-/**
- * Limits the JSON of all outlines together, and that of a layout. Both are in the room's shared
- * state, which must fit into one message.
- */
-const MAX_JSON_CHARACTERS = 160_000
 /**
  * Frames that arrive before this tab has seen the request are buffered, within these limits for
  * each sender.
@@ -73,7 +58,7 @@ const EARLY_FRAME_LIMITS = { frames: 8, bytes: 2_000_000 }
 
 /** The tables of a room, as every tab sees them. */
 export interface RoomTables {
-  /** the tabs that have a table, in the order of their ranks */
+  /** the tabs that have a table, with its schema, in the order of their ranks */
   tabs: (NamedOutline & { id: PeerId })[]
   /** what somebody has chosen, or else a guess; null if there is nothing to predict */
   choice: ColumnChoice | null
@@ -86,30 +71,9 @@ export interface RoomTables {
   isMasked: boolean
 }
 
-interface SumsRequest {
-  id: string
-  /** a hash of the participants and the columns, by which tabs check that they mean the same sums */
-  about: string
-  /** set in the second round; `table` is the layout as JSON */
-  validation?: { table: string; seed: number }
-}
-
-/** This tab's part in one round of adding up sums. */
-interface SumsRound {
-  id: string
-  members: PeerId[]
-  close(): void
-  /** Sends the pending frames. It is called whenever the room changes. */
-  flush(): void
-  receive: ((from: PeerId, frame: ArrayBuffer) => void) | null
-  /** Returns the tabs for which this one waits. */
-  listAwaitedTabs(): PeerId[]
-  sums: Promise<bigint[]>
-}
-
 export class TableSums {
   private table: Table | null = null
-  private round: SumsRound | null = null
+  private round: { id: string; channel: TableRound; result: Promise<unknown> } | null = null
   private readonly earlyFrames = new Map<PeerId, ArrayBuffer[]>()
 
   constructor(
@@ -119,18 +83,18 @@ export class TableSums {
     room.setReceiver('sums', {
       // A frame may arrive before its request, so any tab may send a short one.
       allowedBytes: (from) =>
-        this.round?.members.includes(from) ? MAX_MESSAGE_BYTES : EARLY_FRAME_LIMITS.bytes,
+        this.round?.channel.members.includes(from) ? MAX_MESSAGE_BYTES : EARLY_FRAME_LIMITS.bytes,
       onArrival: (from, frame) => this.receive(from, frame),
     })
     coordinator.subscribe(() => this.syncWithRoom())
   }
 
   /**
-   * Sets this tab's table, and publishes its outline.
-   * @throws RunRefused if the outline is too large for the room
+   * Sets this tab's table, and publishes its schema.
+   * @throws RunRefused if the schema is too large for the room
    */
   setTable(table: Table | null): void {
-    const outline = table && getTableOutline(table)
+    const outline = table && getTableSchema(table)
     const otherTables = [...this.coordinator.getState().tabs].flatMap(([id, presence]) =>
       id === this.room.selfId ? [] : (presence.table ?? []),
     )
@@ -173,8 +137,8 @@ export class TableSums {
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
-  agreeOnLayout(): Promise<TableLayout> {
-    return this.withAgreedLayout((layout) => layout)
+  agreeOnLayout(config: Pick<RunConfig, 'privacy'>, targetEpsilon?: number): Promise<AgreedLayout> {
+    return this.withAgreedLayout(chooseRho(config, targetEpsilon), (agreed) => agreed)
   }
 
   /**
@@ -182,25 +146,30 @@ export class TableSums {
    * get.
    * @throws RunRefused, LabError `dataset`, ConfigError
    */
-  configure(settings: object, options?: ResolveOptions): ReturnType<typeof configureUserDataRun> {
-    const { tabs, match, isMasked } = this.tables
-    const rowCounts = match?.members.map((position) => tabs[position].outline.rows) ?? []
-    return this.withAgreedLayout((layout, requestHash) => {
+  async configure(
+    settings: object,
+    options: ResolveOptions = {},
+  ): ReturnType<typeof configureUserDataRun> {
+    const { match, isMasked } = this.tables
+    const rho = chooseRho(resolvePrivacy(settings, options), options.targetEpsilon)
+    return this.withAgreedLayout(rho, async ({ layout, minRows, notes }, requestHash) => {
       const facts = {
         modality: 'tabular',
         layout,
-        ownerCount: rowCounts.length,
-        minRows: Math.min(...rowCounts),
+        ownerCount: match?.members.length ?? 0,
+        minRows,
         canMask: isMasked,
       } as const
-      return configureUserDataRun(facts, settings, options, ({ table, seed }) =>
-        this.requestSums({ about: requestHash, validation: { table, seed } }),
+      const run = await configureUserDataRun(facts, settings, options, ({ table, seed }) =>
+        this.request<bigint[]>({ about: requestHash, validation: { table, seed } }),
       )
+      return { ...run, notes: [...notes, ...run.notes] }
     })
   }
 
   private async withAgreedLayout<Result>(
-    continueWith: (layout: TableLayout, requestHash: string) => Result | Promise<Result>,
+    rho: number | undefined,
+    continueWith: (agreed: AgreedLayout, requestHash: string) => Result | Promise<Result>,
   ): Promise<Result> {
     const { selfId } = this.room
     const { selection, about: requestHash, problem } = this.deriveRequest(selfId)
@@ -217,20 +186,21 @@ export class TableSums {
         'The tabs are already agreeing on their columns. A run begins in a moment.',
       )
     try {
-      const layout = buildTableLayout(selection, await this.requestSums({ about: requestHash }))
-      if (JSON.stringify(layout).length > MAX_JSON_CHARACTERS)
+      const agreed = await this.request<AgreedLayout>({ about: requestHash, ...(rho && { rho }) })
+      if (JSON.stringify(agreed.layout).length > MAX_JSON_CHARACTERS)
         throw new RunRefused(TOO_LONG_MESSAGE)
-      return await continueWith(layout, requestHash)
+      return await continueWith(agreed, requestHash)
     } finally {
       this.coordinator.updateAbout({ asksSums: null })
     }
   }
 
-  private async requestSums(request: Omit<SumsRequest, 'id'>): Promise<bigint[]> {
+  /** Resolves with what `answerRequest` returns for such a request. */
+  private async request<Result>(request: Omit<SumsRequest, 'id'>): Promise<Result> {
     const id = bytesToHex(randomBytes(8))
     let stopWaiting = () => {}
     try {
-      return await new Promise<bigint[]>((resolve, reject) => {
+      return await new Promise<Result>((resolve, reject) => {
         const refuse = (reason: string) => reject(new RunRefused(reason))
         const timer = setTimeout(() => refuse(this.describeTimeout()), SUMS_TIMEOUT_MS)
         const unsubscribe = this.coordinator.subscribe(() => {
@@ -238,8 +208,10 @@ export class TableSums {
             refuse('A tab, a table or a column has changed meanwhile. Try again.')
           else if (this.hasRun) refuse('Another tab has started a run.')
           else if (this.round?.id === id)
-            this.round.sums.then(resolve, (error) =>
-              refuse(`The sums were lost: ${getErrorMessage(error)}.`),
+            (this.round.result as Promise<Result>).then(resolve, (error) =>
+              error instanceof RunRefused || (error instanceof LabError && error.kind === 'dataset')
+                ? reject(error)
+                : refuse(`The sums were lost: ${getErrorMessage(error)}.`),
             )
         })
         stopWaiting = () => {
@@ -278,14 +250,14 @@ export class TableSums {
    * room has chosen. A requester without a table contributes zeros.
    */
   private deriveRequest(requester: PeerId) {
-    const { tabs, match, isMasked } = this.tables
-    const owners = match?.members.map((position) => tabs[position].id) ?? []
-    const members = [...new Set([...owners, requester])]
+    const { tabs, choice, match, isMasked } = this.tables
+    const owners = match?.members.map((position) => tabs[position]) ?? []
+    const members = [...new Set([...owners.map(({ id }) => id), requester])]
     const { selection = null, problem = null } = match ?? {}
     const requestHash = bytesToHex(
-      sha256(new TextEncoder().encode(JSON.stringify([members, selection, isMasked]))),
+      sha256(new TextEncoder().encode(JSON.stringify([members, choice, selection, isMasked]))),
     )
-    return { owners, members, selection, problem, isMasked, about: requestHash }
+    return { owners, members, choice, selection, problem, isMasked, about: requestHash }
   }
 
   /** Starts or ends this tab's part in a round when the room's state changes. */
@@ -294,7 +266,7 @@ export class TableSums {
     const request =
       requester && !hasRun ? this.coordinator.getState().tabs.get(requester)?.asksSums : null
     if (this.round && this.round.id !== request?.id) {
-      this.round.close()
+      this.round.channel.close()
       this.round = null
       // Partners are the tabs to which this one keeps channels open. If a run has started, the run
       // has set its own partners by now.
@@ -308,83 +280,31 @@ export class TableSums {
       )
         this.beginRound(request, derivedRequest)
     }
-    this.round?.flush()
+    this.round?.channel.flush()
   }
 
+  /** This is the only place where this tab's table is used for a request. */
   private beginRound(
-    { id, validation }: SumsRequest,
-    { owners, members, selection, isMasked }: ReturnType<TableSums['deriveRequest']>,
+    request: SumsRequest,
+    { owners, members, choice, selection, isMasked }: ReturnType<TableSums['deriveRequest']>,
   ): void {
-    const { room, table } = this
-    const selfId = room.selfId
-    if (!selection || (owners.includes(selfId) && !table)) return
-    const ownTable =
-      table && owners.includes(selfId) ? table : { name: '', rows: 0, columns: [], notes: [] }
-    const contribution = validation
-      ? crossValidateOwnTable(ownTable, validation, owners.indexOf(selfId))
-      : computeTableSums(ownTable, selection)
-    const partners = listGatherPartners(members.indexOf(selfId), members.length).map(
-      (rank) => members[rank],
-    )
-    let receive: SumsRound['receive'] = null
-    const outboxes = new Map(
-      partners.map((partner) => [partner, { frames: [] as ArrayBuffer[], sent: 0 }]),
-    )
-    // Frames may be lost when a channel closes, so a new channel gets all of them again. The
-    // receiver drops duplicates.
-    const flush = () => {
-      for (const [partner, outbox] of outboxes) {
-        if (!room.isConnectedTo([partner])) outbox.sent = 0
-        while (room.isConnectedTo([partner]) && outbox.sent < outbox.frames.length)
-          room.sendData(partner, 'sums', outbox.frames[outbox.sent++])
-      }
-    }
-    const exchange = new Exchange({
-      run: id,
-      self: selfId,
-      roster: { number: 1, members },
-      transport: {
-        send(to, frame) {
-          outboxes.get(to)?.frames.push(frame)
-          flush()
-        },
-        onMessage(handler) {
-          receive = handler
-        },
-      },
-      secureAggregation: isMasked,
-      mixing: () => [],
-      createRosterChangedError: (number) => new RosterChanged(number),
-    })
-    const sums = Promise.resolve(contribution).then(async (ownSums) => {
-      // The exchange averages floats, so each large integer is split into small pieces (limbs).
-      const values = splitSumsIntoLimbs(ownSums)
-      await exchange.average([{ kind: 'evaluation', values }])
-      return recoverSumsFromLimbs(values, members.length)
-    })
-    // Only the requester awaits the sums, so on other tabs a failure would be unhandled.
-    sums.catch(logIgnored('data', 'adding up the tables’ statistics'))
-    const listAwaitedTabs = () => [
-      ...partners.filter((partner) => !room.isConnectedTo([partner])),
-      ...exchange.waitingFor(),
-    ]
-    this.round = {
-      id,
-      members,
-      receive,
-      flush,
-      listAwaitedTabs,
-      sums,
-      close: () => exchange.close(),
-    }
+    const { room } = this
+    const isOwner = owners.some(({ id }) => id === room.selfId)
+    const table = isOwner ? this.table : null
+    if (!choice || !selection || (isOwner && !table)) return
+    const channel = new TableRound(room, request.id, members, isMasked)
+    const result = answerRequest(request, table, { channel, owners, choice, selection })
+    // Only the requester awaits the result, so on other tabs a failure would be unhandled.
+    result.catch(logIgnored('data', 'adding up the tables’ statistics'))
+    this.round = { id: request.id, channel, result }
     for (const [from, frames] of this.earlyFrames)
-      for (const frame of frames) this.round.receive?.(from, frame)
+      for (const frame of frames) channel.receive(from, frame)
     this.earlyFrames.clear()
-    room.setPartners(partners)
+    room.setPartners(channel.partners)
   }
 
   private receive(from: PeerId, frame: ArrayBuffer): void {
-    this.round?.receive?.(from, frame)
+    this.round?.channel.receive(from, frame)
     // The frame is buffered too, because it may belong to the next request.
     if (frame.byteLength <= EARLY_FRAME_LIMITS.bytes)
       this.earlyFrames.set(
@@ -394,7 +314,7 @@ export class TableSums {
   }
 
   private describeTimeout(): string {
-    const awaitedTabs = this.round?.listAwaitedTabs() ?? []
+    const awaitedTabs = this.round?.channel.listAwaitedTabs() ?? []
     const names = this.room
       .getState()
       .tabs.flatMap(({ id, name }) => (awaitedTabs.includes(id) ? [name] : []))
@@ -402,26 +322,23 @@ export class TableSums {
   }
 }
 
-async function crossValidateOwnTable(
-  ownTable: Table,
-  { table: layoutJson, seed }: NonNullable<SumsRequest['validation']>,
-  rank: number,
-): Promise<bigint[]> {
-  const layout = parseTableLayout(layoutJson)
-  if (
-    !layout ||
-    !shouldCrossValidate(layout) ||
-    !isCompatibleWithLayout(getTableOutline(ownTable), layout)
-  )
-    return createEmptyValidationSums()
-  return computeValidationSums(
-    encodeTable(ownTable, layout),
-    parseRunConfig({ ...buildTableRecipe(layout, 1), seed }),
-    rank,
-  )
-}
+/** Returns the privacy cost of a run's layout; undefined if it is measured without noise. */
+const chooseRho = (config: Pick<RunConfig, 'privacy'>, targetEpsilon?: number) =>
+  findDifferentialPrivacy(config) ? computeStatisticsRho(targetEpsilon) : undefined
 
-const TOO_LONG_MESSAGE = `The names of the columns and categories in this room are too long; allowed: ${MAX_JSON_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
+/**
+ * Resolves the settings as far as possible without a layout.
+ * @throws ConfigError if a protection is misspelled, which must not count as having none
+ */
+function resolvePrivacy(settings: object, options: ResolveOptions): Pick<RunConfig, 'privacy'> {
+  const { config, issues } = tryResolveConfig(parseChoices(settings), options)
+  const privacyIssues = issues.filter(
+    ({ field }) =>
+      isPrivacySwitch(field) || (field === 'privacy.id' && config.privacy.id === 'none'),
+  )
+  if (privacyIssues.length > 0) throw new ConfigError(privacyIssues)
+  return config
+}
 
 /** Created on first use, because only tabs that have a table or request sums take part. */
 export const getTableSums = createOncePerTab(

@@ -324,6 +324,8 @@ export function auditSpellings(
     const categoryKeysByTable = columnFinders.map(
       (findColumn) => findColumn(column.name)?.categories?.map(toNameKey) ?? [],
     )
+    // A schema lists no categories, so nothing can be compared with it.
+    if (categoryKeysByTable.some((keys) => keys.length === 0)) return []
     const disjointTableIndex = categoryKeysByTable.findIndex(
       (keys, i) =>
         keys.length > 1 &&

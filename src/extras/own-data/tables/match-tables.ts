@@ -2,7 +2,7 @@
  * Matches the columns of several owners' tables: finds those from which all can learn together, and
  * says why the others are left out. It needs only each table's outline (row count, column names,
  * kinds and common categories, but no cells), and is deterministic, so every tab gets the same
- * result.
+ * result. It also matches schemas, whose lists of categories are empty.
  *
  *     const { selection, leftOut, problem } = matchTables([{ name: 'Ada', outline }], { label: 'ill' })
  */
@@ -19,7 +19,13 @@ import {
   sum,
   type TableLayout,
 } from '../../../engine/index.ts'
-import { isNamedAsId, MIN_ROWS_PER_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
+import {
+  isNamedAsId,
+  MAX_GUESSED_CLASSES,
+  MIN_ROWS_PER_CATEGORY,
+  type Outline,
+  type OutlinedColumn,
+} from './outline.ts'
 import { createNameLookup, MAX_ENCODED_TABLE_BYTES, toNameKey } from './table.ts'
 import { findConversionFactor } from './units.ts'
 
@@ -91,8 +97,6 @@ export interface TableMatch {
 
 /** Fewest rows with which a table takes part. */
 export const MIN_TABLE_ROWS = 10
-/** Whole numbers are taken for classes if there are no more than this many. */
-const MAX_GUESSED_CLASSES = 10
 
 export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoice): TableMatch {
   const candidates = tables.map(({ name, outline }, position) => ({
@@ -267,7 +271,8 @@ function selectColumn(
     )
   if (isIgnored) return leaveOut('ignored', 'was left out by choice')
   if (!isKept && columns.some(({ isId }) => isId)) return leaveOut('id', 'seems to number the rows')
-  if (!isNumeric) return { name, kind: 'category', categories: mergeCategories(versions) }
+  if (!isNumeric)
+    return { name, kind: 'category', categories: mergeCategories(listCategories(versions)) }
   const columnOrProblem = areAllOfKind('date')
     ? { name, kind: 'date' as const }
     : mergeNumericColumn(name, versions)
@@ -300,10 +305,12 @@ function selectLabelColumn(
 ): SelectedColumn | string {
   const areNumbers = versions.every(({ column }) => column?.kind === 'number')
   const areClasses = versions.every(({ column }) => column?.categories)
-  const categories = mergeCategories(versions)
+  const categories = mergeCategories(listCategories(versions))
   if (!areNumbers && !areClasses)
     return `“${name}” ${describeKinds(versions)}, so it cannot be predicted.`
-  const looksNumeric = areNumbers && (!areClasses || categories.length > MAX_GUESSED_CLASSES)
+  const hasManyValues =
+    categories.length > MAX_GUESSED_CLASSES || versions.some(({ column }) => column?.isQuantity)
+  const looksNumeric = areNumbers && (!areClasses || hasManyValues)
   if (isNumber ?? looksNumeric) {
     const columnOrProblem = areNumbers
       ? mergeNumericColumn(name, versions)
@@ -314,18 +321,22 @@ function selectLabelColumn(
   }
   if (!areClasses)
     return `“${name}” has too many different numbers for classes. Predict it as a number.`
-  return categories.length > 1
+  const areWithheld = versions.some(({ column }) => column?.categories?.length === 0)
+  return categories.length > 1 || areWithheld
     ? { name, kind: 'category', categories }
     : `“${name}” has only one class, “${categories[0]}”. Each class needs ${MIN_ROWS_PER_CATEGORY} rows in some table.`
 }
+
+const listCategories = (versions: readonly ColumnVersion[]) =>
+  versions.map(({ column }) => column?.categories ?? [])
 
 /**
  * Returns the categories of all tables, as the first table spells them. If there are too many, it
  * keeps those that the most tables have.
  */
-function mergeCategories(versions: readonly ColumnVersion[]): string[] {
+export function mergeCategories(categoriesByTable: readonly string[][]): string[] {
   const categoryByKey = new Map<string, { name: string; tables: number }>()
-  for (const name of versions.flatMap(({ column }) => column?.categories ?? [])) {
+  for (const name of categoriesByTable.flat()) {
     const category = categoryByKey.get(toNameKey(name)) ?? { name, tables: 0 }
     categoryByKey.set(toNameKey(name), { ...category, tables: category.tables + 1 })
   }
@@ -375,8 +386,11 @@ export function isCompatibleWithLayout(
       ? findColumn(name)?.categories !== undefined
       : findColumn(name)?.kind === kind
   const classes = new Set(findColumn(label.name)?.categories?.map(toNameKey))
+  // A schema lists no classes.
   const hasClass =
-    label.kind !== 'category' || label.categories.some((name) => classes.has(toNameKey(name)))
+    label.kind !== 'category' ||
+    classes.size === 0 ||
+    label.categories.some((name) => classes.has(toNameKey(name)))
   return rows >= MIN_TABLE_ROWS && hasClass && [label, ...columns].every(hasColumn)
 }
 
@@ -385,7 +399,8 @@ const LABEL_NAME_PATTERN = /^(label|class|target|outcome|result|y)$/i
 /** Guesses the column to predict: one with a name such as "label", or else the last usable one. */
 export function guessLabelColumn({ columns }: Outline): string | null {
   const usableColumns = columns.filter(
-    ({ kind, isId, categories }) => (kind === 'number' && !isId) || (categories?.length ?? 0) > 1,
+    ({ kind, isId, categories }) =>
+      (kind === 'number' && !isId) || (kind === 'category' && categories?.length !== 1),
   )
   return (
     (usableColumns.find(({ name }) => LABEL_NAME_PATTERN.test(name)) ?? usableColumns.at(-1))

@@ -1,7 +1,7 @@
 /*
- * The outline of a table is what its owner tells the other tabs about it: the number of rows, the
- * names and kinds of the columns, and the categories that several rows share. It contains no cell,
- * and no number except those that serve as categories, such as 0 and 1.
+ * The outline of a table is what its owner tells the other tabs when a run without differential
+ * privacy starts: the number of rows, the names and kinds of the columns, and the categories that
+ * several rows share. Until then, they know only its schema (schema.ts).
  */
 
 import { z } from 'zod'
@@ -16,19 +16,23 @@ import { type Column, createNameLookup, type Table, truncateName } from './table
 /** A category with fewer rows could identify a person, so the outline does not list it. */
 export const MIN_ROWS_PER_CATEGORY = 3
 /** Whole numbers may be categories if there are no more than this many different ones. */
-const MAX_INTEGER_CATEGORIES = 20
+export const MAX_INTEGER_CATEGORIES = 20
+/** Whole numbers are taken for classes if there are no more than this many. */
+export const MAX_GUESSED_CLASSES = 10
 /** Limits the categories of all columns together, so that an outline stays a short message. */
 const MAX_LISTED_CATEGORIES = 4_000
 /** Larger numbers are credit card numbers or bar codes, and their sums would overflow. */
-const MAX_MAGNITUDE = 1e18
+export const MAX_MAGNITUDE = 1e18
 
 const nameSchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
 const outlinedColumnSchema = z.object({
   name: nameSchema,
   kind: z.enum(['number', 'date', 'category', 'text']),
-  /** absent for numbers that cannot serve as categories */
+  /** absent for numbers that cannot serve as categories; empty in a schema, which withholds them */
   categories: z.array(nameSchema).max(MAX_CLASSES).optional(),
+  /** in a schema: whether the withheld numbers are too many to be taken for classes */
+  isQuantity: z.boolean().optional(),
   /** whether it seems to number the rows, or the people in them */
   isId: z.boolean().optional(),
   unit: nameSchema.optional(),
@@ -55,13 +59,17 @@ export function getTableOutline(table: Table): Outline {
   return outline
 }
 
-function buildOutline({ rows: rowCount, columns, isLegacy }: Table): Outline {
-  const maxCategories = Math.min(
+/** Returns how many categories an owner may list for each of these columns. */
+export const countListedCategories = (columns: readonly { kind: string }[]): number =>
+  Math.min(
     MAX_CLASSES,
     Math.floor(
       MAX_LISTED_CATEGORIES / Math.max(1, columns.filter(({ kind }) => kind === 'category').length),
     ),
   )
+
+function buildOutline({ rows: rowCount, columns, isLegacy }: Table): Outline {
+  const maxCategories = countListedCategories(columns)
   const findColumn = createNameLookup(columns)
   return {
     ...(!isLegacy && { version: 2 }),
@@ -101,7 +109,7 @@ function outlineColumn(column: Column, maxCategories: number, isLegacy = false):
 }
 
 /** Returns the commonest of the categories that have enough rows, sorted by name. */
-const selectCommonCategories = (
+export const selectCommonCategories = (
   categoryCounts: [name: string, count: number][],
   maxCategories: number,
 ) =>
@@ -128,9 +136,9 @@ function listIntegerCategories(values: Float64Array): string[] {
 }
 
 /** With fewer rows, no column is taken for an id. */
-const MIN_ID_ROWS = 5
+export const MIN_ID_ROWS = 5
 /** Row numbers rise by less than this from one row to the next, on average. */
-const MAX_MEAN_ID_STEP = 10
+export const MAX_MEAN_ID_STEP = 10
 const ID_NAME_PATTERN = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
 
 /**
@@ -155,7 +163,7 @@ export const isNamedAsId = (name: string): boolean =>
   /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
 
 /** If random values would collide this often and none do, they were assigned as identifiers. */
-const MIN_EXPECTED_REPEATS = 10
+export const MIN_EXPECTED_REPEATS = 10
 
 /**
  * Detects identifiers in any order: integers that never repeat although they lie close together, or

@@ -107,7 +107,7 @@ function computeMoments(cells: Float64Array): bigint[] {
 export const addTableSums = (sumsByTable: readonly bigint[][]): bigint[] =>
   sumsByTable[0].map((_, i) => sumsByTable.reduce((total, tableSums) => total + tableSums[i], 0n))
 
-const roundToDigits = (value: number, digits: number) => Number(value.toPrecision(digits))
+export const roundToDigits = (value: number, digits: number) => Number(value.toPrecision(digits))
 
 /**
  * Builds the layout (the columns with their scales) from the sums over all tables. Constant columns
@@ -179,30 +179,37 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
  */
 const LIMB_BITS = 16
 /** This many limbs hold the sum of squares of a hundred million values of 10^18. */
-const LIMBS_PER_SUM = 18
+const LIMBS_PER_EXACT_SUM = 18
 
 /** Splits the sums into limbs, as floats that workers can average. */
-export function splitSumsIntoLimbs(sums: readonly bigint[]): Float32Array {
-  const limbs = new Float32Array(LIMBS_PER_SUM * sums.length)
+export function splitSumsIntoLimbs(
+  sums: readonly bigint[],
+  limbsPerSum = LIMBS_PER_EXACT_SUM,
+): Float32Array {
+  const limbs = new Float32Array(limbsPerSum * sums.length)
   for (let i = 0; i < limbs.length; i++)
     limbs[i] = Number(
       BigInt.asUintN(
         LIMB_BITS,
-        sums[Math.floor(i / LIMBS_PER_SUM)] >> BigInt(LIMB_BITS * (i % LIMBS_PER_SUM)),
+        sums[Math.floor(i / limbsPerSum)] >> BigInt(LIMB_BITS * (i % limbsPerSum)),
       ),
     )
   return limbs
 }
 
 /** Recovers the sums over all workers from the means of their limbs. */
-export function recoverSumsFromLimbs(means: Float32Array, workerCount: number): bigint[] {
-  return Array.from({ length: means.length / LIMBS_PER_SUM }, (_, i) => {
-    const limbs = means.subarray(i * LIMBS_PER_SUM, (i + 1) * LIMBS_PER_SUM)
+export function recoverSumsFromLimbs(
+  means: Float32Array,
+  workerCount: number,
+  limbsPerSum = LIMBS_PER_EXACT_SUM,
+): bigint[] {
+  return Array.from({ length: means.length / limbsPerSum }, (_, i) => {
+    const limbs = means.subarray(i * limbsPerSum, (i + 1) * limbsPerSum)
     const total = limbs.reduceRight(
       (higherLimbs, mean) =>
         (higherLimbs << BigInt(LIMB_BITS)) + BigInt(Math.round(mean * workerCount) || 0),
       0n,
     )
-    return BigInt.asIntN(LIMBS_PER_SUM * LIMB_BITS, total)
+    return BigInt.asIntN(limbsPerSum * LIMB_BITS, total)
   })
 }

@@ -50,3 +50,26 @@ export function generateFlats(name: string, rows: number, seed: number, smallest
     dear: rent.map((own) => (own > 900 ? 'yes' : 'no')),
   })
 }
+
+/** Returns the table with further copies of its first row, in which some cells are replaced. */
+export function addRows(table: Table, cells: Record<string, number | string>, count = 1): Table {
+  const columns = table.columns.flatMap((column) => {
+    if (column.kind === 'text') return []
+    const oldCells =
+      column.kind === 'category'
+        ? Array.from(column.codes, (code) => column.categories[code])
+        : [...column.values]
+    const newCells = new Array(count).fill(cells[column.name] ?? oldCells[0])
+    return [[column.name, [...oldCells, ...newCells]]]
+  })
+  return buildTestTable(table.name, Object.fromEntries(columns))
+}
+
+/** What is added to a table of flats to get a neighboring one, and the text that gives it away. */
+export const neighboringFlats = [
+  { what: 'an extreme row', cells: { id: -5, area: 7.654321e30, floor: 0.5 }, secret: '654321' },
+  { what: 'a rare category', cells: { district: 'Quuxville' }, secret: 'Quuxville' },
+  { what: 'a category of three rows', cells: { district: 'Quuxville' }, count: 3, secret: 'Quux' },
+  { what: 'a number of three rows', cells: { floor: 987_654 }, count: 3, secret: '987654' },
+  { what: 'a class of three rows', cells: { dear: 'priceless' }, count: 3, secret: 'priceless' },
+] as { what: string; cells: Record<string, number | string>; count?: number; secret: string }[]

@@ -174,7 +174,7 @@ describe('several tables', () => {
         fc.array(fc.tuple(sum, sum), { minLength: 1, maxLength: 128, size: 'max' }),
         (parts) => {
           const total = parts
-            .map(splitSumsIntoLimbs)
+            .map((sums) => splitSumsIntoLimbs(sums))
             .reduce((a, b) => a.map((value, i) => value + b[i]))
           expect(
             recoverSumsFromLimbs(

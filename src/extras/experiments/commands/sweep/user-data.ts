@@ -10,6 +10,7 @@ import {
   filterValues,
   migrateSettings,
   modalities,
+  parseTableLayout,
   type RunConfig,
   resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
@@ -18,6 +19,7 @@ import { findUserFiles } from '../../../own-data/commands/user-data.ts'
 import { partitionExamples } from '../../../own-data/pipeline/partition-examples.ts'
 import {
   canChooseModel,
+  measureForPrivateRun,
   prepareUserDataRun,
   type UserDataSource,
 } from '../../../own-data/pipeline/prepare.ts'
@@ -93,9 +95,18 @@ export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
         ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }),
       },
     },
+    addNoisyLayout(config, options) {
+      const noisyData = measureForPrivateRun(source, config, options)
+      return noisyData && { ...options, data: noisyData }
+    },
     examplesHash,
     hashExamples: (config) => hashExamples(source, config),
-    computeKey: (config) => computeRunKey(config, examplesHash),
+    computeKey(runConfig) {
+      // A noisy layout differs each time that the sweep is planned, so its cost stands for it.
+      const noise = parseTableLayout(runConfig.table)?.noise
+      const table = noise ? JSON.stringify([config.table, noise]) : runConfig.table
+      return computeRunKey({ ...runConfig, table }, examplesHash)
+    },
     partitionFor: async (config) => partitionExamples(await source.load(config), config),
   }
   return { ...sweep, data, notes: [...sweep.notes, ...notes] }
@@ -124,6 +135,7 @@ function cacheLastLoad(source: UserDataSource): UserDataSource {
       config.partition,
       config.workers,
       config.testSplit,
+      config.table,
     ])
     if (lastLoad?.key !== key) lastLoad = { key, pool: source.load(config) }
     return lastLoad.pool

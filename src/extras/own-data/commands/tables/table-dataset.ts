@@ -20,6 +20,7 @@ import {
   type TableModel,
   type TableScore,
 } from '../../tables/findings.ts'
+import { selectLabeledRows } from '../../tables/sums.ts'
 import { selectTableRows, type Table } from '../../tables/table.ts'
 import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
 import type { UserFiles } from '../images/folder-dataset.ts'
@@ -64,8 +65,10 @@ export async function openTableDataset(
   )
   // A layout from a trained model or from --table is used exactly, unless the user chooses another
   // label, in which case `inheritedFlags` has none. A layout from earlier settings only provides
-  // defaults for the flags.
+  // defaults for the flags. A noisy layout cannot be measured again, so a resumed run keeps it.
+  const savedLayout = parseTableLayout(savedConfig?.table)
   const fixedLayout =
+    (savedLayout?.noise && savedLayout) ??
     parentModel?.layout ??
     (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
   const earlierLayout = fixedLayout ?? parseTableLayout(String(givenSettings.table ?? ''))
@@ -106,13 +109,12 @@ export async function openTableDataset(
   return {
     derivedSettings: { table: layoutJson },
     source,
-    describeModel: async (model, { config, getTestPositions }) =>
-      config.heldOutImages > 0
-        ? []
-        : describeTableModel(
-            model as TableModel,
-            selectRowsAcrossTables(source.tables, getTestPositions()),
-          ),
+    async describeModel(model, { config, getTestPositions }) {
+      if (config.heldOutImages > 0) return []
+      const tableModel = model as TableModel
+      const tables = source.tables.map((table) => selectLabeledRows(table, tableModel.layout.label))
+      return describeTableModel(tableModel, selectRowsAcrossTables(tables, getTestPositions()))
+    },
   }
 }
 

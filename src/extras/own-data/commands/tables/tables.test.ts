@@ -169,6 +169,32 @@ describe('a run that is repeated', () => {
   })
 })
 
+describe('a run with differential privacy', () => {
+  it('is resumed with its own noisy layout', async () => {
+    const { config } = await planned('hospitals', { differentialPrivacy: true })
+    expect(JSON.parse(config.table).noise).toEqual({ rho: 0.21, isPublic: false })
+    const files = await openTableDataset({ dataset: 'table:hospitals', resume: 'run' }, {
+      resumedRun: { checkpoint: { config } },
+    } as RunStart)
+    expect(files?.derivedSettings).toEqual({ table: config.table })
+  })
+
+  it('has a noisy layout in a sweep, and the same key whenever that is planned', async () => {
+    const text = 'base: { dataset: "table:hospitals" }\naxes: { privacy: [none, dp] }'
+    const plan = async () =>
+      planSweep(await attachUserData(readSweep('s.yaml', text))).rows.map(
+        ({ candidates }) => candidates[0].runs[0],
+      )
+    const [first, second] = [await plan(), await plan()]
+    expect(first.map(({ config }) => JSON.parse(config.table).noise?.rho)).toEqual([
+      undefined,
+      0.21,
+    ])
+    expect(first[1].config.table).not.toBe(second[1].config.table)
+    expect(first.map(({ key }) => key)).toEqual(second.map(({ key }) => key))
+  })
+})
+
 it('a sweep can partition the rows of three owners among more workers, and tunes on a validation set', async () => {
   const file =
     'base: { dataset: "table:hospitals", workers: 6 }\naxes: { partition: [iid, dirichlet] }\ntune: { learningRate: [0.1, 0.3] }'

@@ -1,6 +1,6 @@
 /*
  * The card of the screen "Learn from a table" on which users choose the target column (`label`) and
- * the feature columns. The choice holds for all tabs of the room. It is based on each tab's outline
+ * the feature columns. The choice holds for all tabs of the room. It is based on each tab's schema
  * (column names and kinds), and `match` says which columns the tables have in common. A column that
  * is left out has a `cause`, and a used one has a `kind`.
  */
@@ -162,7 +162,8 @@ function FeatureColumnList({
   }
   const describeColumn = (column: SelectedColumn | LeftOutColumn) => {
     if ('cause' in column) return column.reason
-    return column.kind === 'category'
+    // The categories of other tabs are unknown until a run starts.
+    return column.kind === 'category' && column.categories.length > 0
       ? columnTexts.categories(column.categories)
       : (rangeByKey.get(toNameKey(column.name)) ?? columnTexts.kindNames[column.kind])
   }

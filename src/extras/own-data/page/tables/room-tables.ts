@@ -1,6 +1,6 @@
 /*
  * Keeps track of the tables of the next run: those of the room's tabs, or, while no other tab has
- * one, the parts of this tab's table as simulated owners. Tabs share only outlines (column names
+ * one, the parts of this tab's table as simulated owners. Tabs share only schemas (column names
  * and kinds), and agree on a layout (the columns with their scales) just before a run. `choice`
  * says which columns are used and which is the label, `match.members` are the positions of the
  * tables that fit it, and `isMasked` means secure aggregation.
@@ -45,7 +45,7 @@ export const useNextTables = create<NextTables>()(() => ({
 }))
 
 /**
- * Publishes the outline of this tab's table, and keeps `useNextTables` up to date. When another tab
+ * Publishes the schema of this tab's table, and keeps `useNextTables` up to date. When another tab
  * adds the room's first table, this tab opens the screen for tables too.
  */
 export function syncNextTables(tab: Tab): void {
@@ -77,7 +77,7 @@ export function syncNextTables(tab: Tab): void {
     const isSimulated = !otherTab && simulatedOwners.length > 1
     const nextTables = isSimulated
       ? matchSimulatedTables(simulatedOwners, roomTables.choice)
-      : roomTables
+      : addOwnOutline(roomTables, room.selfId)
     useNextTables.setState({ ...nextTables, isSimulated, isAgreeing: requester !== undefined })
     if (!otherTab || previous.tabs.length > 0 || !canFollowOtherTab(useLab.getState())) return
     showScreen('table')
@@ -109,6 +109,15 @@ export function syncNextTables(tab: Tab): void {
   publishOwnTable()
 }
 
+/** Shows this tab's table with its categories and its exact size, which the room does not know. */
+function addOwnOutline(roomTables: RoomTables, selfId: string): RoomTables {
+  const { tabTable } = useOwnTable.getState()
+  const tabs = roomTables.tabs.map((tab) =>
+    tab.id === selfId && tabTable ? { ...tab, outline: getTableOutline(tabTable) } : tab,
+  )
+  return { ...roomTables, tabs, match: roomTables.choice && matchTables(tabs, roomTables.choice) }
+}
+
 function matchSimulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
   const match = choice && matchTables(tabs, choice)
   return {
@@ -122,18 +131,25 @@ function matchSimulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | n
 
 /**
  * Agrees on the layout for a run.
- * @param simulatedWorkers their number, or null for a run with the other tabs
  * @throws RunRefused, LabError `dataset`
  */
 export async function agreeOnLayout(
   tab: Tab,
-  simulatedWorkers: number | null,
+  config: RunConfig,
+  isSimulated: boolean,
 ): Promise<TableLayout> {
-  if (simulatedWorkers === null) return getTableSums(tab).agreeOnLayout()
+  const { layout, notes } = isSimulated
+    ? agreeOnSimulatedLayout(config)
+    : await getTableSums(tab).agreeOnLayout(config)
+  for (const note of notes) addToLog('warning', note)
+  return layout
+}
+
+function agreeOnSimulatedLayout(config: RunConfig) {
   const { tabTable } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
   if (!tabTable || !choice) throw new RunRefused(tableTexts.noTable)
-  return agreeOnLayoutLocally(getWorkerTables(simulatedWorkers) ?? [tabTable], choice).layout
+  return agreeOnLayoutLocally(getWorkerTables(config.workers) ?? [tabTable], choice, config)
 }
 
 /**

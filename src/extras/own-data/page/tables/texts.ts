@@ -80,7 +80,7 @@ export const tableTexts = {
     categories: (names: readonly string[]) =>
       names.slice(0, 4).map(isolateBidi).join(', ') +
       (names.length > 4 ? ` and ${names.length - 4} more` : ''),
-    kindNames: { number: 'numbers', date: 'dates' },
+    kindNames: { number: 'numbers', date: 'dates', category: 'categories' },
     missingCount: (count: number) => `${formatCount(count)} missing`,
     audit: 'Worth a look',
     mismatchedColumns: 'These do not fit, and are left out:',
@@ -101,7 +101,7 @@ export const tableTexts = {
     modelHelp:
       'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
     private: 'Differential privacy',
-    privateHelp: `Noise limits what training reveals about any one row, to about ε = ${DEFAULT_EPSILON}. It costs accuracy, and does not cover averages, class sizes or test results.`,
+    privateHelp: `Noise limits what training and the statistics of the columns reveal about any one row, to ε = ${DEFAULT_EPSILON}. It costs accuracy, and rare categories are left out.`,
     simulated: 'All of these are simulated in this tab.',
     /** "Masked" means hidden by secure aggregation. */
     masked: 'Sums and models are masked: nobody sees those of a single table.',
