@@ -78,7 +78,9 @@ test('three people on plain http cannot mask their tables, so each agrees before
     const [ada, ben, cy] = tabs.map(({ page }) => page)
     await bringTables(tabs)
     await press(ada, 'Train together')
-    await expect(ada.getByText(/has declined, because there is no secure aggregation/).first()).toBeVisible()
+    await expect(
+      ada.getByText(/has declined, because there is no secure aggregation/).first(),
+    ).toBeVisible()
     expect((await tabs[0].state()).run).toBeNull()
 
     for (const page of [ada, ben]) await press(page, 'Agree for this room')
@@ -88,7 +90,9 @@ test('three people on plain http cannot mask their tables, so each agrees before
     await press(cy, 'Agree for this room')
     await cy.reload()
     await expect(cy.getByRole('checkbox', { name: 'Secure aggregation' })).not.toBeChecked()
-    await expect(ada.getByRole('region', { name: 'Training', exact: true }).getByRole('listitem')).toHaveCount(3)
+    await expect(
+      ada.getByRole('region', { name: 'Training', exact: true }).getByRole('listitem'),
+    ).toHaveCount(3)
     await expect(bar(ada)).toBeEmpty()
     await press(ada, 'Train together')
     await tabs[2].waitForPhase('finished')
@@ -119,7 +123,13 @@ test('three people’s images are masked with one click, and gossip needs their 
   const { config } = (await tabs[0].summary()) ?? {}
   expect(config).toMatchObject({ workers: 3, privacy: { id: 'secure-aggregation' } })
 
-  const gossip = { dataset: 'own', classNames: ['Red', 'Blue'], algorithm: { id: 'd-sum' }, steps: 4, batchSize: 4 }
+  const gossip = {
+    dataset: 'own',
+    classNames: ['Red', 'Blue'],
+    algorithm: { id: 'd-sum' },
+    steps: 4,
+    batchSize: 4,
+  }
   await tabs[0].showsNextRun(() => tabs[0].start(gossip))
   await expect(bar(ben)).toContainText(/so .?Tab 1.? and .?Tab 3.? must agree/)
   expect((await tabs[1].state()).run?.phase).toBe('failed')

@@ -153,6 +153,7 @@ export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
 export type { StateStore, StoredState } from './tab/worker-states.ts'
 export {
+  addDifferentialPrivacy,
   addProtection,
   canHideDevices,
   countDevices,
@@ -166,6 +167,8 @@ export {
   dataKinds,
   defaultTerms,
   epsilonRange,
+  findBreach,
+  type Release,
   roundUpEpsilon,
   type Terms,
 } from './terms/terms.ts'

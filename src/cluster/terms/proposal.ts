@@ -4,6 +4,7 @@
  */
 
 import {
+  computeStatisticsRho,
   convertEpsilonToRho,
   convertRhoToEpsilon,
   countBatchesPerPass,
@@ -69,6 +70,18 @@ function findAffordableEpsilon(terms: Terms, hasOtherDevices: boolean): number {
   return epsilonLeft >= Math.min(MIN_USEFUL_EPSILON, maxEpsilon / 2) ? epsilonLeft : maxEpsilon
 }
 
+const hasChosen = (choices: SettingValues, protection: string) =>
+  protection in choices || 'privacy.id' in choices
+
+/** Turns DP on if an owner asks for it, unless the user has chosen. */
+export const addDifferentialPrivacy = (
+  choices: SettingValues,
+  targetEpsilon?: number,
+): SettingValues =>
+  targetEpsilon === undefined || hasChosen(choices, 'differentialPrivacy')
+    ? choices
+    : { ...choices, differentialPrivacy: true }
+
 /** The largest value that the setting `noiseMultiplier` allows. */
 const MAX_NOISE_MULTIPLIER = 1_000
 
@@ -82,12 +95,8 @@ export function addProtection(
   { secureAggregation, targetEpsilon, smallestCount }: Proposal,
   resolve: (choices: SettingValues) => { config: RunConfig; issues: readonly unknown[] },
 ): SettingValues {
-  const isOpen = (name: string) => !(name in choices || 'privacy.id' in choices)
-  let protectedChoices = choices
-  if (targetEpsilon !== undefined && isOpen('differentialPrivacy'))
-    protectedChoices = { ...choices, differentialPrivacy: true }
-
-  if (secureAggregation && isOpen('secureAggregation')) {
+  let protectedChoices = addDifferentialPrivacy(choices, targetEpsilon)
+  if (secureAggregation && !hasChosen(choices, 'secureAggregation')) {
     let maskedChoices: SettingValues = { ...protectedChoices, secureAggregation: true }
     // Masks cancel only in a global average, so the default of gossip gives way.
     if (findAlgorithm(resolve(maskedChoices).config.algorithm)?.partners === 'neighbors')
@@ -96,18 +105,16 @@ export function addProtection(
   }
 
   const { config } = resolve(protectedChoices)
-  // The recipe of tables chooses their noise, because their statistics need a part of the budget.
-  const choosesNoise = config.dataset !== 'own-table' && !('privacy.noiseMultiplier' in choices)
-  if (targetEpsilon === undefined || !choosesNoise || !findDifferentialPrivacy(config))
+  const hasChosenNoise = 'privacy.noiseMultiplier' in choices
+  if (targetEpsilon === undefined || hasChosenNoise || !findDifferentialPrivacy(config))
     return protectedChoices
   const batchesPerPass = countBatchesPerPass(
     countPublicTrainingExamples(smallestCount),
     config.batchSize,
   )
-  const noiseMultiplier = findNoiseMultiplier(
-    targetEpsilon,
-    Math.ceil(config.steps / batchesPerPass),
-  )
+  const passes = Math.ceil(config.steps / batchesPerPass)
+  const statisticsRho = config.dataset === 'own-table' ? computeStatisticsRho(targetEpsilon) : 0
+  const noiseMultiplier = findNoiseMultiplier(targetEpsilon, passes, statisticsRho)
   return {
     ...protectedChoices,
     'privacy.noiseMultiplier': Math.min(noiseMultiplier, MAX_NOISE_MULTIPLIER),

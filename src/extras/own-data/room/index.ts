@@ -31,11 +31,8 @@ const aboutSchema = z.object({
    * train on own texts.
    */
   passages: countSchema.nullable(),
-  /**
-   * The schema of the tab's table (tables/schema.ts), and whether its browser supports secure
-   * aggregation.
-   */
-  table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable(),
+  /** The schema of the tab's table (tables/schema.ts). */
+  table: z.object({ outline: outlineSchema }).nullable(),
   /**
    * Set while the tab requests the column statistics of the room's tables (table-sums.ts). `about`
    * is a hash of the participants and their columns. `rho` is the privacy cost of all answers
@@ -46,6 +43,7 @@ const aboutSchema = z.object({
       id: z.string().max(64),
       about: z.string().max(64),
       rho: z.number().min(1e-9).optional(),
+      onlyAsks: z.boolean().optional(),
       validation: z.object({ table: z.string().max(60_000), seed: z.int() }).optional(),
     })
     .nullable(),

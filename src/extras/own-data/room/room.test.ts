@@ -15,6 +15,9 @@ it('a tab announces the fields of the core and of all extras', async () => {
       headless: false,
       browser: null,
       keepsTo: null,
+      device: expect.objectContaining({ canMask: true }),
+      terms: {},
+      declined: null,
     },
     ...{
       pictures: [],

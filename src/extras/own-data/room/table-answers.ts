@@ -33,6 +33,8 @@ export interface SumsRequest {
   about: string
   /** the privacy cost of all answers to this request together; without it, they have no noise */
   rho?: number
+  /** set if the requester expects an owner to decline; the tabs then only say whether they do */
+  onlyAsks?: boolean
   /** asks for cross-validation results instead of a layout; `table` is the layout as JSON */
   validation?: { table: string; seed: number }
 }

@@ -1,21 +1,26 @@
 import { vi } from 'vitest'
 
 /** Cryptography takes real time, in which the tests' clock must stand still. */
-const working: Promise<unknown>[] = []
-for (const name of [
-  'generateKey',
-  'exportKey',
-  'importKey',
-  'deriveBits',
-  'deriveKey',
-  'encrypt',
-] as const) {
-  const real = crypto.subtle[name].bind(crypto.subtle) as (...given: unknown[]) => Promise<never>
-  vi.spyOn(crypto.subtle, name).mockImplementation((...given: unknown[]) => {
-    const work = real(...given)
-    working.push(work)
-    return work
-  })
+function trackCryptography(): Promise<unknown>[] {
+  const working: Promise<unknown>[] = []
+  for (const name of [
+    'generateKey',
+    'exportKey',
+    'importKey',
+    'deriveBits',
+    'deriveKey',
+    'encrypt',
+  ] as const) {
+    const real = SubtleCrypto.prototype[name].bind(crypto.subtle) as (
+      ...given: unknown[]
+    ) => Promise<never>
+    vi.spyOn(crypto.subtle, name).mockImplementation((...given: unknown[]) => {
+      const work = real(...given)
+      working.push(work)
+      return work
+    })
+  }
+  return working
 }
 
 /**
@@ -26,6 +31,7 @@ export async function waitForAgreement<Result>(
   world: { settle(ms: number): Promise<unknown> },
   agreement: Promise<Result>,
 ): Promise<Result | string> {
+  const working = trackCryptography()
   let result: Result | string | undefined
   agreement.then(
     (value) => (result = value),

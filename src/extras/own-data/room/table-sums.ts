@@ -10,13 +10,17 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import {
+  addDifferentialPrivacy,
   createOncePerTab,
   declinesRun,
+  findBreach,
   isActive,
   listTrainingTabs,
+  type Release,
   type RunCoordinator,
   RunRefused,
   readRoomPlan,
+  readTerms,
 } from '../../../cluster/index.ts'
 import {
   ConfigError,
@@ -45,6 +49,7 @@ import {
 import type { AgreedLayout } from '../tables/noisy/layout.ts'
 import { getTableSchema } from '../tables/schema.ts'
 import { createNameLookup, type Table } from '../tables/table.ts'
+import { proposeForRoom } from './owners.ts'
 import { answerRequest, type SumsRequest } from './table-answers.ts'
 import { MAX_JSON_CHARACTERS, TableRound, TOO_LONG_MESSAGE } from './table-round.ts'
 
@@ -74,6 +79,8 @@ export interface RoomTables {
 export class TableSums {
   private table: Table | null = null
   private round: { id: string; channel: TableRound; result: Promise<unknown> } | null = null
+  /** The last request that this tab has compared with its terms. */
+  private reviewedRequestId = ''
   private readonly earlyFrames = new Map<PeerId, ArrayBuffer[]>()
 
   constructor(
@@ -101,10 +108,7 @@ export class TableSums {
     const isTooLong =
       outline !== null && JSON.stringify([outline, otherTables]).length > MAX_JSON_CHARACTERS
     this.table = isTooLong ? null : table
-    this.coordinator.updateAbout({
-      table:
-        outline && !isTooLong ? { outline, canMask: globalThis.crypto.subtle !== undefined } : null,
-    })
+    this.coordinator.updateAbout({ table: outline && !isTooLong ? { outline } : null })
     if (isTooLong) throw new RunRefused(TOO_LONG_MESSAGE)
   }
 
@@ -132,24 +136,35 @@ export class TableSums {
     const match = choice && matchTables(tableTabs, choice)
     const members = match?.members.map((position) => tableTabs[position]) ?? []
     const isMasked =
-      members.length >= MIN_SECURE_AGGREGATION_WORKERS && members.every(({ canMask }) => canMask)
-    return { tabs: tableTabs.map(({ canMask: _, ...tab }) => tab), choice, match, isMasked }
+      members.length >= MIN_SECURE_AGGREGATION_WORKERS &&
+      members.every(({ id }) => presenceByTab.get(id)?.device?.canMask)
+    return { tabs: tableTabs, choice, match, isMasked }
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
-  agreeOnLayout(config: Pick<RunConfig, 'privacy'>, targetEpsilon?: number): Promise<AgreedLayout> {
+  agreeOnLayout(
+    config: Pick<RunConfig, 'privacy'>,
+    targetEpsilon = this.proposeEpsilon(),
+  ): Promise<AgreedLayout> {
     return this.withAgreedLayout(chooseRho(config, targetEpsilon), (agreed) => agreed)
+  }
+
+  private proposeEpsilon(): number | undefined {
+    return proposeForRoom({ room: this.room, coordinator: this.coordinator }, 'table').targetEpsilon
   }
 
   /**
    * Agrees on the layout, and resolves with the same settings as a simulation of these tables would
-   * get.
+   * get. They have differential privacy if an owner's terms ask for it.
    * @throws RunRefused, LabError `dataset`, ConfigError
    */
   async configure(
-    settings: object,
-    options: ResolveOptions = {},
+    choices: object,
+    givenOptions: ResolveOptions = {},
   ): ReturnType<typeof configureUserDataRun> {
+    const targetEpsilon = this.proposeEpsilon()
+    const settings = addDifferentialPrivacy(parseChoices(choices), targetEpsilon)
+    const options = { targetEpsilon, ...givenOptions }
     const { match, isMasked } = this.tables
     const rho = chooseRho(resolvePrivacy(settings, options), options.targetEpsilon)
     return this.withAgreedLayout(rho, async ({ layout, minRows, notes }, requestHash) => {
@@ -198,13 +213,17 @@ export class TableSums {
   /** Resolves with what `answerRequest` returns for such a request. */
   private async request<Result>(request: Omit<SumsRequest, 'id'>): Promise<Result> {
     const id = bytesToHex(randomBytes(8))
+    // Nobody should spend a budget on answers that are of no use without those of another owner.
+    const objectorCount = this.countObjectors(request)
     let stopWaiting = () => {}
     try {
       return await new Promise<Result>((resolve, reject) => {
         const refuse = (reason: string) => reject(new RunRefused(reason))
         const timer = setTimeout(() => refuse(this.describeTimeout()), SUMS_TIMEOUT_MS)
         const unsubscribe = this.coordinator.subscribe(() => {
-          if (this.deriveRequest(this.room.selfId).about !== request.about)
+          const refusals = this.listRefusals(id)
+          if (refusals.length >= Math.max(1, objectorCount)) refuse(refusals.join(' '))
+          else if (this.deriveRequest(this.room.selfId).about !== request.about)
             refuse('A tab, a table or a column has changed meanwhile. Try again.')
           else if (this.hasRun) refuse('Another tab has started a run.')
           else if (this.round?.id === id)
@@ -218,11 +237,44 @@ export class TableSums {
           clearTimeout(timer)
           unsubscribe()
         }
-        this.coordinator.updateAbout({ asksSums: { id, ...request } })
+        this.coordinator.updateAbout({
+          asksSums: { id, ...request, ...(objectorCount > 0 && { onlyAsks: true }) },
+        })
       })
     } finally {
       stopWaiting()
     }
+  }
+
+  /** Counts the owners who will decline a request, going by the terms that they have published. */
+  private countObjectors(request: Pick<SumsRequest, 'rho'>): number {
+    const { tabs } = this.coordinator.getState()
+    const derivedRequest = this.deriveRequest(this.room.selfId)
+    const release = this.describeRelease(request, derivedRequest)
+    return derivedRequest.owners.filter(({ id }) => {
+      const about = id === this.room.selfId ? this.coordinator.terms.getState() : tabs.get(id)
+      return about && findBreach(readTerms(about, 'table'), release)
+    }).length
+  }
+
+  private listRefusals(requestId: string): string[] {
+    const { tabs } = this.coordinator.getState()
+    return this.room.getState().tabs.flatMap(({ id, name }) => {
+      const declined = tabs.get(id)?.declined
+      return declined?.requestId === requestId
+        ? `${name} has declined, because ${declined.reason}.`
+        : []
+    })
+  }
+
+  /** The layout becomes part of the run's settings, which every tab of the room gets. */
+  private describeRelease(
+    { rho = Number.POSITIVE_INFINITY }: Pick<SumsRequest, 'rho'>,
+    { owners, isMasked }: ReturnType<TableSums['deriveRequest']>,
+  ): Release {
+    const { devices, hasOtherDevicesInRoom } = this.coordinator.terms
+    const maskedDevices = isMasked ? devices.count(owners.map(({ id }) => id)) : 0
+    return { reachesOtherDevices: hasOtherDevicesInRoom, maskedDevices, rho }
   }
 
   /**
@@ -272,7 +324,7 @@ export class TableSums {
       // has set its own partners by now.
       if (!hasRun && !request) this.room.setPartners([])
     }
-    if (requester && request && !this.round) {
+    if (requester && request && !this.round && request.id !== this.reviewedRequestId) {
       const derivedRequest = this.deriveRequest(requester)
       if (
         derivedRequest.about === request.about &&
@@ -286,12 +338,19 @@ export class TableSums {
   /** This is the only place where this tab's table is used for a request. */
   private beginRound(
     request: SumsRequest,
-    { owners, members, choice, selection, isMasked }: ReturnType<TableSums['deriveRequest']>,
+    derivedRequest: ReturnType<TableSums['deriveRequest']>,
   ): void {
+    const { owners, members, choice, selection, isMasked } = derivedRequest
     const { room } = this
+    const { terms } = this.coordinator
     const isOwner = owners.some(({ id }) => id === room.selfId)
     const table = isOwner ? this.table : null
     if (!choice || !selection || (isOwner && !table)) return
+    this.reviewedRequestId = request.id
+    const release = this.describeRelease(request, derivedRequest)
+    const isDeclined = isOwner && terms.admit('table', release, request.id) !== null
+    if (isDeclined || request.onlyAsks) return
+    if (isOwner) terms.spend('table', terms.findCost('table', release))
     const channel = new TableRound(room, request.id, members, isMasked)
     const result = answerRequest(request, table, { channel, owners, choice, selection })
     // Only the requester awaits the result, so on other tabs a failure would be unhandled.

@@ -8,7 +8,7 @@
 
 import { create } from 'zustand'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
-import { RunRefused, type Tab } from '../../../../cluster/index.ts'
+import { addDifferentialPrivacy, RunRefused, type Tab } from '../../../../cluster/index.ts'
 import {
   getErrorMessage,
   MIN_SECURE_AGGREGATION_WORKERS,
@@ -18,6 +18,7 @@ import {
 } from '../../../../engine/index.ts'
 import { prepareUserDataRun } from '../../pipeline/prepare.ts'
 import { agreeOnLayoutLocally, createTableSource } from '../../pipeline/table-source.ts'
+import { proposeForSimulation } from '../../room/owners.ts'
 import { getTableSums, type RoomTables } from '../../room/table-sums.ts'
 import { type ColumnChoice, matchTables } from '../../tables/match-tables.ts'
 import { getTableOutline } from '../../tables/outline.ts'
@@ -139,17 +140,22 @@ export async function agreeOnLayout(
   isSimulated: boolean,
 ): Promise<TableLayout> {
   const { layout, notes } = isSimulated
-    ? agreeOnSimulatedLayout(config)
+    ? agreeOnSimulatedLayout(config, proposeForSimulation(tab, 'table', 1).targetEpsilon)
     : await getTableSums(tab).agreeOnLayout(config)
   for (const note of notes) addToLog('warning', note)
   return layout
 }
 
-function agreeOnSimulatedLayout(config: RunConfig) {
+function agreeOnSimulatedLayout(config: RunConfig, targetEpsilon?: number) {
   const { tabTable } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
   if (!tabTable || !choice) throw new RunRefused(tableTexts.noTable)
-  return agreeOnLayoutLocally(getWorkerTables(config.workers) ?? [tabTable], choice, config)
+  return agreeOnLayoutLocally(
+    getWorkerTables(config.workers) ?? [tabTable],
+    choice,
+    config,
+    targetEpsilon,
+  )
 }
 
 /**
@@ -161,12 +167,9 @@ export async function configureTables(
   { model }: { model?: RunConfigInput['model'] },
 ): Promise<RunConfig> {
   const tableSums = getTableSums(tab)
-  const isPrivate = tab.coordinator.terms.get('table').differentialPrivacy
-  const { match, choice, isMasked, isSimulated } = useNextTables.getState()
-  const settings: RunConfigInput = {
-    ...(model && { model }),
-    ...(isPrivate && { privacy: { id: isMasked ? 'secure-aggregation-and-dp' : 'dp' } }),
-  }
+  const { match, choice, isSimulated } = useNextTables.getState()
+  const settings = model ? { model } : {}
+  const { targetEpsilon } = proposeForSimulation(tab, 'table', 1)
   const localTables = isSimulated && match && getWorkerTables(match.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })
   try {
@@ -174,7 +177,8 @@ export async function configureTables(
     const { config, notes } = await (localTables && choice
       ? prepareUserDataRun(
           { ...createTableSource(localTables, choice, { areOwned: true }), notes: [] },
-          settings,
+          addDifferentialPrivacy(settings, targetEpsilon),
+          { targetEpsilon },
         )
       : tableSums.configure(settings))
     useNextTables.setState({ notes })

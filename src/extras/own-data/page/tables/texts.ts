@@ -3,7 +3,7 @@
  */
 
 import { formatCount, formatNumber, isolateBidi } from '../../../../app/api/base.ts'
-import { DEFAULT_EPSILON, MAX_COLUMNS } from '../../../../engine/index.ts'
+import { MAX_COLUMNS } from '../../../../engine/index.ts'
 import type { Comparison } from '../../tables/alone-and-together.ts'
 import { MIN_ROWS_PER_CATEGORY } from '../../tables/outline.ts'
 import { MAX_TABLE_CELLS, MAX_TABLE_ROWS } from '../../tables/table.ts'
@@ -100,14 +100,9 @@ export const tableTexts = {
     models: { '': 'Chosen by validation', logistic: 'Linear', 'mlp-ple': 'MLP' },
     modelHelp:
       'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
-    private: 'Differential privacy',
-    privateHelp: `Noise limits what training and the statistics of the columns reveal about any one row, to ε = ${DEFAULT_EPSILON}. It costs accuracy, and rare categories are left out.`,
     simulated: 'All of these are simulated in this tab.',
     /** "Masked" means hidden by secure aggregation. */
     masked: 'Sums and models are masked: nobody sees those of a single table.',
-    twoTables:
-      'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
-    noMasks: 'Averages and models are not masked, because a page here was opened without https.',
     aloneHint:
       'Invite others with tables like yours, or divide your rows to see what learning together gives.',
     watching: 'Without a table, this tab still gets the model at the end.',
