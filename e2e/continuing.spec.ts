@@ -69,7 +69,7 @@ test('tabs make a finished simulation longer, bitwise, and `evaluate` finds the 
 })
 
 test('the privacy budget travels with the checkpoint and with the model', async () => {
-  const flags = `${small} --differential-privacy --schedule cosine --epochs 1`
+  const flags = `${small} --differential-privacy --repeatable-noise --schedule cosine --epochs 1`
   const first = await trained(`simulate ${flags}`)
   expect(first).toMatchObject({ epsilon: expect.closeTo(4.38), privacy: { isPublic: true } })
   const longer = await trained('simulate --epochs 2 --resume', first.folder)

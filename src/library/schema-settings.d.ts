@@ -253,8 +253,10 @@ export interface SchemaSettings {
   dpClipNorm?: number
   /** Noise multiplier of DP-SGD: the standard deviation of the Gaussian noise, as a multiple of the clipping norm. More gives a smaller epsilon, and less accuracy; 0.1 to 1,000 */
   noiseMultiplier?: number
-  /** A simulation on your own data derives the noise of differential privacy from the seed, as it does on public data sets. The run can then be repeated, but whoever knows the seed can take the noise out */
+  /** A simulation derives the noise of differential privacy from the seed. The run can then be repeated, but whoever knows the seed can take the noise out */
   repeatableNoise?: boolean
+  /** Makes the noise repeatable only on public data sets. Lessons and the settings of earlier releases have it, so that a run on your own data that reuses them still gets secret noise */
+  repeatableOnPublicData?: boolean
   /** The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file */
   parent?: string
   /** Gradient steps for each worker, or for the fastest if their speeds differ; 1 to 1,000,000 */

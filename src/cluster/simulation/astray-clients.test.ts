@@ -114,8 +114,8 @@ const alone: RunConfigInput = {
 it.each<[string, RunConfigInput]>([
   ['a clipped client', { clientClipNorm: 1 }],
   ['one that is the only client of a worker', { clientClipNorm: 1, workers: 10 }],
-  ['a client that noise hides', { privacy: noise }],
-  ['an image that noise hides', { ...alone, privacy: noise }],
+  ['a client that noise hides', { privacy: noise, repeatableNoise: true }],
+  ['an image that noise hides', { ...alone, privacy: noise, repeatableNoise: true }],
 ])('%s counts as a zero update if it is not finite', async (_, input) => {
   const [one, other] = [
     await train(

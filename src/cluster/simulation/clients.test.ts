@@ -202,7 +202,11 @@ it('learn for themselves: the mean of all clients is not what one of them learns
 it('get the same noise of differential privacy, however many workers simulate them', async () => {
   const privacy = (dpClipNorm: number, noiseMultiplier: number) =>
     ({ id: 'dp', dpClipNorm, noiseMultiplier }) as const
-  const noisy = { algorithm: { id: 'fedavg' }, privacy: privacy(0.01, 1) } as const
+  const noisy = {
+    algorithm: { id: 'fedavg' },
+    privacy: privacy(0.01, 1),
+    repeatableNoise: true,
+  } as const
   const one = modelOf(await train(noisy))
   expect(modelOf(await train({ ...noisy, workers: 3 }))).toEqual(one)
   expect(modelOf(await train({ ...noisy, privacy: privacy(0.01, 2) }))).not.toEqual(one)

@@ -29,7 +29,7 @@ const features: object[] = [
   { optimizer: 'muon', learningRate: 0.002 },
   { personal: 'fedper' },
   { secureAggregation: true },
-  { differentialPrivacy: true },
+  { differentialPrivacy: true, repeatableNoise: true },
   { participation: 0.5 },
   { speedRatio: 2 },
   { dropRate: 0.2 },

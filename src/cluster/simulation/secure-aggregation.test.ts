@@ -82,12 +82,19 @@ it.each<AlgorithmConfig>([
   },
 )
 
-it('simulated noise follows from the seed, and is masked as well', async () => {
+it('simulated noise is secret', async () => {
+  const noisy = { algorithm: { id: 'dmsgd' }, privacy: { id: 'dp' } } as const
+  const [[first], [again]] = [await run(noisy), await run(noisy)]
+  expect(again.parametersSha256).not.toBe(first.parametersSha256)
+})
+
+it('repeatable noise follows from the seed, and is masked as well', async () => {
   const privacy = { id: 'secure-aggregation-and-dp' as const }
+  const noisy = { algorithm: { id: 'dmsgd' }, privacy, repeatableNoise: true } as const
   const [first, again, other] = [
-    await run({ algorithm: { id: 'dmsgd' }, privacy }),
-    await run({ algorithm: { id: 'dmsgd' }, privacy }),
-    await run({ algorithm: { id: 'dmsgd' }, privacy: { ...privacy, noiseMultiplier: 2 } }),
+    await run(noisy),
+    await run(noisy),
+    await run({ ...noisy, privacy: { ...privacy, noiseMultiplier: 2 } }),
   ].map(([{ parametersSha256 }]) => parametersSha256)
   expect(again).toBe(first)
   expect(other).not.toBe(first)

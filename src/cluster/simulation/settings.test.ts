@@ -172,6 +172,7 @@ const changes = parseChoices({
     evaluateAveraged: 'always',
     seed: 1,
     repeatableNoise: true,
+    repeatableOnPublicData: true,
     parent: '{}',
   },
 })

@@ -154,6 +154,7 @@ describe('personal tensors', () => {
         personal: 'head',
         algorithm: { id: 'dmsgd' },
         privacy,
+        repeatableNoise: true,
         steps: 1,
         learningRate: 1,
         weightDecay: 0,

@@ -113,7 +113,11 @@ it('with differential privacy, all that a worker sends follows from its clipped 
     const backendOf = () => watched((values) => values.set(values.map((value) => factor * value)))
     const onFrame = (_: number, bytes: ArrayBuffer) =>
       void frames.push(crc32(new Uint8Array(bytes)))
-    const config = configOf({ algorithm: 'gt-dsum', privacy: { id: 'dp', dpClipNorm: 0.01 } })
+    const config = configOf({
+      algorithm: 'gt-dsum',
+      privacy: { id: 'dp', dpClipNorm: 0.01 },
+      repeatableNoise: true,
+    })
     const { events } = await runCluster(config, [], {
       backendOf,
       onFrame,
@@ -142,6 +146,7 @@ it('gradients with a share of the noise are not clipped again, and a note says s
     algorithm: 'dmsgd',
     secureAggregation: true,
     differentialPrivacy: true,
+    repeatableNoise: true,
     steps: 2,
   }
   const hashWith = async (clipNorm: number) =>

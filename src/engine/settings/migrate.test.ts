@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { algorithms } from '../algorithms/index.ts'
+import { hasPublicNoise } from '../trainer/privacy-budget.ts'
 import { ConfigError } from './errors.ts'
 import { CONFIG_VERSION, migrateProvenance, migrateSettings, readPastConfig } from './migrate.ts'
 import { findRenamedValue, renamedSettings } from './old-names.ts'
@@ -253,6 +254,16 @@ describe('a link or partial file', () => {
     const stored = { ...read('18ae91ca/config.json'), privacy: { id: 'noise' } }
     expect(resolve(stored).repeatableNoise).toBe(false)
     expect(readPastConfig(stored).repeatableNoise).toBe(true)
+  })
+
+  it('keeps repeatable noise on public data, but does not pass it on to own data', () => {
+    const stored = { ...read('9f6a32c0/config.json'), dataset: 'shapes', privacy: { id: 'dp' } }
+    const { values } = migrateSettings({ version: 10, differentialPrivacy: true })
+    const ownData = { dataset: 'own', classNames: ['a', 'b'] }
+    expect(hasPublicNoise(readPastConfig(stored), true)).toBe(true)
+    expect(hasPublicNoise(resolveConfig(values).config, true)).toBe(true)
+    expect(hasPublicNoise(resolveConfig({ ...values, ...ownData }).config, true)).toBe(false)
+    expect(hasPublicNoise(resolve({ differentialPrivacy: true }), true)).toBe(false)
   })
 
   it('may give its version in quotes or as `defaults`, but a setting only once', () => {

@@ -231,6 +231,12 @@ function addPlainDefaults(values: SettingValues, version: number): RunConfig {
 const dependsOnGroups = (run: RunConfig) =>
   hasUnequalGroups(run.partition, run.clients || run.workers)
 
+/** Up to version 10, simulations on public data sets always derived DP noise from the seed. */
+const getFormerNoise = (run: RunConfig, version: number): SettingValues =>
+  version <= 10 && findDifferentialPrivacy(run) && !findUserData(run)
+    ? { repeatableOnPublicData: true }
+    : {}
+
 /** Returns every setting of a stored configuration, also those that were added after it. */
 function completeAsStored(stored: RenamedSettings): SettingValues {
   const { version, values } = stored
@@ -243,6 +249,7 @@ function completeAsStored(stored: RenamedSettings): SettingValues {
     ...parseChoices(run),
     ...(dependsOnGroups(run) && (draw <= 5 || hasUserData) && { dirichletGroups: 'tens' }),
     ...(hasFormerSplit && { testSplit: toTestSplit(pipeline) }),
+    ...getFormerNoise(run, version),
     ...values,
   }
 }
@@ -291,6 +298,7 @@ function findFormerValues(stored: RenamedSettings): SettingValues {
   const run = today.config
   const hadGroupsOfTen = Number(switches.drawVersion ?? (version <= 8 ? 5 : 6)) <= 5
   const switchValues = {
+    ...getFormerNoise(run, version),
     ...(hadGroupsOfTen && dependsOnGroups(run) && { dirichletGroups: 'tens' }),
     ...(switches.pipelineVersion !== undefined && {
       testSplit: toTestSplit(switches.pipelineVersion),

@@ -25,12 +25,10 @@ export interface PrivacyBudget {
   isPublic: boolean
 }
 
-/**
- * Whether the noise follows from the run's seed. That is so in simulations, which should be
- * repeatable. On the user's own data, the noise is secret unless `repeatableNoise` is set.
- */
+/** Whether the noise follows from the run's seed, which only a simulation can ask for. */
 export const hasPublicNoise = (config: RunConfig, isSimulated: boolean): boolean =>
-  isSimulated && (config.repeatableNoise || !getDataTraits(config).isPrivate)
+  isSimulated &&
+  (config.repeatableNoise || (config.repeatableOnPublicData && !getDataTraits(config).isPrivate))
 
 /**
  * Returns an upper bound on what a run has revealed about any example; null without noise.

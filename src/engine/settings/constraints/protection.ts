@@ -225,11 +225,10 @@ export const protectionConstraints: Constraint[] = [
       'each gradient has only a share of the noise, so clipping it again would break the guarantee',
   ),
   dropLenientlyIf(
-    'repeatableNoise',
-    (run) =>
-      !(findDifferentialPrivacy(run) && findUserData(run)) &&
-      'it is for differential privacy on your own data',
+    ['repeatableNoise', 'repeatableOnPublicData'],
+    (run) => !findDifferentialPrivacy(run) && 'it is for differential privacy',
   ),
+  dropLenientlyIf('repeatableOnPublicData', (run) => findUserData(run) && 'the data is your own'),
   noteNoEffectIf(
     'repeatableNoise',
     (run) => run.isSimulated === false && 'real tabs always have secret noise',

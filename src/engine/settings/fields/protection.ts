@@ -37,7 +37,12 @@ export const protectionSettings = {
   },
   repeatableNoise: {
     schema: z.boolean().default(false),
-    help: 'A simulation on your own data derives the noise of differential privacy from the seed, as it does on public data sets. The run can then be repeated, but whoever knows the seed can take the noise out',
+    help: 'A simulation derives the noise of differential privacy from the seed. The run can then be repeated, but whoever knows the seed can take the noise out',
+  },
+  repeatableOnPublicData: {
+    schema: z.boolean().default(false),
+    help: 'Makes the noise repeatable only on public data sets. Lessons and the settings of earlier releases have it, so that a run on your own data that reuses them still gets secret noise',
+    isHiddenAtDefault: true,
   },
   parent: {
     schema: z

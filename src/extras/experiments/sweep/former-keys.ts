@@ -8,6 +8,7 @@ import {
   filterValues,
   findDifferentialPrivacy,
   getRunIdentity,
+  hasPublicNoise,
   hasUnequalGroups,
   hasUnevenShards,
   loraSettings,
@@ -116,7 +117,8 @@ function getFormerIdentity(config: RunConfig, dataHash?: string) {
     canaryShare: config.canary === 'none' ? 0 : config.canaryShare,
     byzantineBound: hasBound ? config.byzantineBound : 0,
     privacy: toOldPrivacy(config.privacy),
-    repeatableNoise: dataHash && differentialPrivacy && !config.repeatableNoise ? 'no' : 0,
+    repeatableNoise: differentialPrivacy && !hasPublicNoise(config, true) ? 'no' : 0,
+    repeatableOnPublicData: 0,
     ofRows: dataHash ?? 0,
   }
   const isLeftOut = (name: string, value: unknown) =>

@@ -55,7 +55,10 @@ export const canaryLesson: LessonInput = {
       trials: [
         {
           label: 'Clip gradients and add noise',
-          config: { privacy: { id: 'dp', dpClipNorm: 0.5, noiseMultiplier: 0.3 } },
+          config: {
+            privacy: { id: 'dp', dpClipNorm: 0.5, noiseMultiplier: 0.3 },
+            repeatableOnPublicData: true,
+          },
         },
       ],
       panels: ['testBits'],
