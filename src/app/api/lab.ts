@@ -27,6 +27,7 @@ export { offerNewestInterruptedRun, useInterruptedRun } from '../lab/past-runs/i
 export { getShownOutcome, leaveReplay } from '../lab/past-runs/replay.ts'
 export { importSettings } from '../lab/past-runs/run-files.ts'
 export {
+  loadEarlierExamples,
   loadMetrics,
   loadResults,
   loadStoredRuns,
@@ -40,6 +41,7 @@ export {
   buildShownModel,
   findDistinctLocalModel,
   type ShownModels,
+  splitImages,
   useInsight,
   useTrainedModel,
 } from '../lab/predictions/insight-store.ts'

@@ -24,6 +24,10 @@ export {
   nameByDifferences,
   nameRuns,
 } from '../record/past-runs/difference.ts'
+export {
+  deleteEarlierExamples,
+  type EarlierExamples,
+} from '../record/past-runs/earlier-examples.ts'
 export { runLineStyles } from '../record/past-runs/line-styles.ts'
 export { packMetrics, readMetrics } from '../record/past-runs/metrics-file.ts'
 export {

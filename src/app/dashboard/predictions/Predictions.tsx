@@ -5,7 +5,6 @@
  */
 
 import {
-  findUserData,
   getProgressUnit,
   getTask,
   resolveRawDataFormat,
@@ -84,8 +83,8 @@ export function Predictions() {
     ),
     shape: resolveRawDataFormat(run.config).imageShape,
   }
-  // Whether the examples of this run may be displayed as images.
-  const canShowImages = findUserData(run.config)?.showsExamples ?? true
+  // Texts and tables have no images, and a kept run has none of the user's own.
+  const canShowImages = testImages.labels.length > 0
   // Workers that simulate clients all have the same model.
   const hasSingleModel = run.workers.length === 1 || usesClientSampling(run.config)
   // Without a separate averaged model, only the worker's own predictions are shown.

@@ -19,6 +19,11 @@ import {
   type RunArchive,
   type RunFiles,
 } from '../../record/past-runs/archive.ts'
+import {
+  type EarlierExamples,
+  listEarlierExamples,
+  moveEarlierExamples,
+} from '../../record/past-runs/earlier-examples.ts'
 import { readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
 import type { ReadOptions } from '../../record/past-runs/opening.ts'
 import { putRun } from '../../record/past-runs/put-run.ts'
@@ -56,6 +61,7 @@ function getArchive(): Promise<RunArchive> {
     async (archive) => {
       // A page that closes stashes its run, because its write to the archive may not finish.
       await archiveStashedRun(archive).catch(logIgnored('storage', 'archiving a stashed run'))
+      await moveEarlierExamples(archive).catch(logIgnored('storage', 'moving own examples'))
       return addMemoryFallback(archive, warnNotStored)
     },
     (error: unknown) => {
@@ -131,6 +137,12 @@ export async function storeRun(
     void warnNotStored(run, error)
   }
   await refreshStoredRuns()
+}
+
+/** Loads the user's examples that kept runs of earlier releases had, once they are moved. */
+export async function loadEarlierExamples(): Promise<EarlierExamples[]> {
+  await getArchive()
+  return listEarlierExamples()
 }
 
 /** Loads the metrics and the insight of a stored run. Rejects with a message for the user. */

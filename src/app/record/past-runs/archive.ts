@@ -6,12 +6,18 @@
  */
 
 import { type DBSchema, openDB } from 'idb'
-import { ConfigError, readPastConfig, toStoredConfig } from '../../../engine/index.ts'
+import {
+  ConfigError,
+  getDataTraits,
+  readPastConfig,
+  toStoredConfig,
+} from '../../../engine/index.ts'
 import { awaitTransaction, createLazyConnection } from '../../base/database.ts'
 import {
   countInsightBytes,
   mergeInsight,
   type RecordedInsight,
+  removeExamples,
 } from '../predictions/recorded-insight.ts'
 import type { StoredRun } from './stored-run.ts'
 
@@ -29,7 +35,7 @@ export interface RunFiles {
   metrics: Uint8Array<ArrayBuffer>
   /**
    * the example images and predictions that were shown during the run; null if there were none, and
-   * for imported runs
+   * for imported runs. The user's own examples are never among them.
    */
   insight: RecordedInsight | null
 }
@@ -48,16 +54,25 @@ export interface RunArchive {
   remove(id: string): Promise<void>
 }
 
+/** The archive in IndexedDB, which may hold what earlier releases have stored. */
+export interface DatabaseArchive extends RunArchive {
+  /** Removes the example images and generated texts of a run. */
+  removeExamples(id: string): Promise<void>
+}
+
 /** Builds what is stored for a run, merging in the predictions that are already stored. */
 function buildArchiveEntry(
   run: StoredRun,
   files: RunFiles,
   storedInsight: RecordedInsight | null,
 ): { run: ArchivedRun; files: RunFiles } {
+  const newInsight =
+    files.insight && getDataTraits(run.config).isPrivate
+      ? removeExamples(files.insight)
+      : files.insight
   // A simulated run is stored by a single tab, which has the insight of all workers. In a run of
   // several tabs, each has only its own worker's, so they are merged.
-  const insight =
-    run.simulated && files.insight ? files.insight : mergeInsight(storedInsight, files.insight)
+  const insight = run.simulated && newInsight ? newInsight : mergeInsight(storedInsight, newInsight)
   const packedBytes = files.metrics.length + (insight ? countInsightBytes(insight) : 0)
   return { run: { ...run, packedBytes }, files: { ...files, insight } }
 }
@@ -77,7 +92,7 @@ interface ArchiveSchema extends DBSchema {
  * Opens the archive in IndexedDB, which all tabs of this origin share. Rejects if the browser
  * refuses to store anything.
  */
-export async function openArchive(): Promise<RunArchive> {
+export async function openArchive(): Promise<DatabaseArchive> {
   const getDatabase = createLazyConnection((terminated) =>
     openDB<ArchiveSchema>('tabswarm-runs', 1, {
       upgrade(newDatabase) {
@@ -105,6 +120,13 @@ export async function openArchive(): Promise<RunArchive> {
       ])
     },
     files: async (id) => readStoredFiles(await (await getDatabase()).get('metrics', id)),
+    async removeExamples(id) {
+      const transaction = (await getDatabase()).transaction('metrics', 'readwrite')
+      const files = await transaction.store.get(id)
+      if (files && !(files instanceof Blob) && files.insight)
+        await transaction.store.put({ ...files, insight: removeExamples(files.insight) }, id)
+      await transaction.done
+    },
     async rename(id, name) {
       const transaction = (await getDatabase()).transaction('runs', 'readwrite')
       const run = await transaction.store.get(id)

@@ -251,6 +251,19 @@ export function unpackPredictions({
   }
 }
 
+const NO_EXAMPLES = { images: new Uint8Array(), labels: new Uint8Array() }
+
+/**
+ * Returns the record without example images, and without generated texts, which can repeat the
+ * training text. The ranks stay in `pictures`, because they say whose predictions there are.
+ */
+export function removeExamples({ texts, ...record }: RecordedInsight): RecordedInsight {
+  const pictures = new Map<number, ExampleImages>()
+  for (const [rank, images] of record.pictures)
+    pictures.set(rank, { ...images, strip: NO_EXAMPLES, own: NO_EXAMPLES })
+  return { ...record, pictures }
+}
+
 /** Returns the approximate size of the record in bytes. */
 export function countInsightBytes(record: RecordedInsight): number {
   const stripBytes = [...record.pictures.values()][0]?.strip.images.length ?? 0

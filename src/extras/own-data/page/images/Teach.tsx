@@ -14,6 +14,7 @@ import { Card, ClassName } from '../../../../app/api/widgets.ts'
 import { hidesClasses } from '../../room/taught-classes.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Classes } from './Classes.tsx'
+import { EarlierExamplesCard } from './EarlierExamplesCard.tsx'
 import { listSimulatedFriends } from './friends.ts'
 import { TrainCard } from './TrainCard.tsx'
 import { TryIt } from './TryIt.tsx'
@@ -45,6 +46,7 @@ export default function Teach() {
           />
         </>
       )}
+      <EarlierExamplesCard />
     </main>
   )
 }

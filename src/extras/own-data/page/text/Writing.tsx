@@ -69,6 +69,7 @@ export default function Writing() {
       ? liveSamples
       : (recordedInsight?.texts ?? NO_SAMPLES).filter(({ step }) => step <= latestStep)
   const explainNoSamples = () => {
+    if (run.phase === 'replay' && run.config.dataset === 'own-texts') return words.emptyRecordingOwn
     if (recordedInsight === null) return words.emptyRecording
     if (isWatching)
       return run.config.dataset === 'own-texts' ? words.emptyWatchingOwn : words.emptyWatching

@@ -15,10 +15,10 @@ export const writingTexts = {
   emptyWatchingOwn: 'This tab has too little text to take part, and gets the model at the end.',
   emptyRecording:
     'This recording has no texts. They stay in the browser that did the training, and are not part of metrics files.',
+  emptyRecordingOwn: 'A kept run has no samples, because they could repeat your own texts.',
   notYet: 'The models write their first lines after the first evaluation.',
   samplesPending: 'The models are writing their first lines.',
-  replayed:
-    'A recording keeps what the models wrote, but not the models. Train again to write with them.',
+  replayed: 'A recording does not keep the models. Train again to write with them.',
 
   write: 'Write with the model',
   writeHelp:
