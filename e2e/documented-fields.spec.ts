@@ -12,6 +12,7 @@ const runs = [
   `--steps 4 --algorithm gmc --model own-layers --layers ${withBatchNorm} --freeze-batch-norm 0.5 --bandwidth-mbits 20 ${small}`,
   `--steps 4 --algorithm d-psgd --attack nan --attackers 1 ${small}`,
   `--steps 4 --differential-privacy ${small}`,
+  `--steps 4 --algorithm dmsgd --secure-aggregation ${small}`,
   `--rounds 2 --algorithm fedavg --clients 10 --clients-per-round 2 ${small}`,
 ]
 
@@ -26,6 +27,8 @@ const needOtherRuns = [
   'orderChecksum',
   // This needs more test images than Shapes-10 has; engine/trainer/evaluation.test.ts checks it.
   'averagedAccuracyOnSample',
+  // This needs a room; extras/own-data/loader/neighbors.test.ts checks it.
+  'averagedTestedBy',
   'view',
   'members',
   'message',

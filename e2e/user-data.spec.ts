@@ -201,6 +201,9 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
       /Privacy loss per row \(ε\) (3\.9|4)/,
       { timeout: 120_000 },
     )
+  await expect(part(page, 'Alone and together')).toContainText(
+    'On the test rows of your table only',
+  )
   expect((await tabs[2].summary())?.config).toMatchObject({
     workers: 3,
     model: 'logistic',

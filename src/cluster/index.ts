@@ -123,6 +123,7 @@ export {
   computeRunResult,
   computeWilsonInterval,
   countServerBytes,
+  describeSoleTester,
   describeTestSets,
   type Evaluation,
   evaluationSchema,

@@ -494,6 +494,7 @@ export {
   findNoiseMultiplier,
 } from './protection/accountant.ts'
 export { findDpSgd } from './protection/privacy.ts'
+export { hasDpOnOwnData, usesPublicSize } from './protection/own-data.ts'
 export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
 export {
   averageWithScalars,
@@ -558,6 +559,7 @@ export {
 } from './trainer/privacy-budget.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
+export { lacksLocalResults, toSharedEvent } from './trainer/shared-events.ts'
 export { findReasonAgainstSketches } from './trainer/sketcher.ts'
 export {
   buildTrainedModel,

@@ -20,6 +20,7 @@ import { formatBits, formatBytes, formatCount, formatPercent, isolateBidi } from
 import { isActive, isLockedByOtherTab, type ShownRun } from '../base/state.ts'
 import { formatStepCount, getFieldLabel, getShortOptionLabel } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
+import { describeAveragedResult } from '../record/averaged-result.ts'
 import { isAveragingGlobal, listFreeTabs, summarizeNames } from '../record/cluster-view.ts'
 import { computeAccuracyNoise, countLocalTestImages } from '../record/conclusion.ts'
 import { findLatestResult, isExactConsensus } from '../record/metrics/latest.ts'
@@ -191,8 +192,9 @@ function describeProgress(
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
   // At step 0, all workers have the same untrained model, so there is no result to report.
-  if (!result || result.step === 0)
-    return `Each worker trains on its own ${getDataNouns(config.dataset).data} and ${phraseByPartnerKind[partners]}.`
+  const introduction = `Each worker trains on its own ${getDataNouns(config.dataset).data} and ${phraseByPartnerKind[partners]}.`
+  if (!result || result.step === 0) return introduction
+  if (!result.hasLocalResults) return describeAveragedResult(config, result) ?? introduction
   const task = getTask(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')

@@ -30,6 +30,7 @@ import {
 import { listClassNames } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber, isolateBidi } from '../base/format.ts'
 import { formatStep, formatStepCount } from '../base/texts/labels.ts'
+import { describeAveragedResult } from './averaged-result.ts'
 import { summarizeNames } from './cluster-view.ts'
 import { findLatestClassAccuracies, findLatestResult, isExactConsensus } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
@@ -74,6 +75,12 @@ export function describeConclusion(
   if (end === 'failed') return describeDivergence(run, earlierRuns)
   const evaluation = findLatestResult(metrics)
   if (!evaluation) return null
+  if (!evaluation.hasLocalResults && (end === 'stopped' || evaluation.step >= config.steps))
+    return joinSentences([
+      describeAveragedResult(config, evaluation),
+      ...listClassNotes(evaluation.classification, config),
+      describePrivacyLoss(run),
+    ])
   if (end === 'stopped') return describeStoppedRun(run, evaluation)
   // In a room, the last evaluation of other tabs can arrive after the run has ended.
   if (evaluation.step < config.steps) return null
@@ -160,7 +167,7 @@ function describeAccuracy(
   { config, metrics }: EndedRun,
   { accuracy: { mean, worst, averaged }, sentBytes }: RunResult,
 ): string {
-  const classCount = findLatestClassAccuracies(metrics)?.workers[0].accuracies.length || 1
+  const classCount = findLatestClassAccuracies(metrics)?.workers[0]?.accuracies.length || 1
   const chanceAccuracy = 1 / classCount
   const bestAccuracy = Math.max(mean, averaged ?? 0)
   if (bestAccuracy < chanceAccuracy + computeAccuracyNoise(chanceAccuracy, countTestImages(config)))

@@ -1,6 +1,6 @@
 /* Says how much data is behind an accuracy, since that of a sample is not the published measure. */
 
-import type { RunResult } from '../../cluster/index.ts'
+import { describeSoleTester, type RunResult } from '../../cluster/index.ts'
 import { cifarFormats, getDataNouns, type RunConfig } from '../../engine/index.ts'
 import { formatCount } from '../base/format.ts'
 
@@ -42,7 +42,9 @@ export function describeTestSize(
   if (!tested) return null
   const noun = `${config.heldOutImages > 0 ? 'held-out ' : ''}${getDataNouns(config.dataset).examples}`
   const { averaged, fewest, most } = tested
-  if (models === 'averaged') return averaged ? `${formatCount(averaged)} ${noun}` : null
+  if (models === 'averaged')
+    return averaged ? `${formatCount(averaged)} ${noun}${describeSoleTester(tested)}` : null
+  if (fewest === undefined || most === undefined) return null
   const range = fewest === most ? '' : `${formatCount(fewest)} to `
   return `${range}${formatCount(most)} ${noun}`
 }

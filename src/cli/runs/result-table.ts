@@ -35,7 +35,7 @@ export function formatRunResult(summary: RunSummary): string {
   const languageModel =
     score.field === 'loss' ? buildTrainedModel({ ...config, ...resolveInputFormat(config) }) : null
   const formatPercent = (fraction: number | null) =>
-    fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`
+    fraction === null || Number.isNaN(fraction) ? '-' : `${(100 * fraction).toFixed(2)} %`
   const formatMegabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
   const testSetTexts = describeTestSets(summary.tested, config)
   const showsPersonalized = personalizedAccuracy && isPersonalized(config)
@@ -55,6 +55,9 @@ export function formatRunResult(summary: RunSummary): string {
   // With client sampling, all workers have the same model, so the parts that compare them are left
   // out.
   const unlessClientSampling = (text: string) => (progressUnit === 'round' ? '' : text)
+  // A protection may keep the results of local models in their tabs.
+  const hasLocalResults = !Number.isNaN(summary.accuracy?.mean)
+  const aboutLocalModels = (text: string) => (hasLocalResults ? unlessClientSampling(text) : '')
   const rows = [
     [
       'worker',
@@ -70,15 +73,15 @@ export function formatRunResult(summary: RunSummary): string {
   return [
     ...alignColumns(rows),
     '',
-    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracyOrR2?.averaged ?? null)}${unlessClientSampling(`, workers' mean ${formatPercent(accuracyOrR2?.mean ?? null)}, worst ${formatPercent(accuracyOrR2?.worst ?? null)}`)}`,
+    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracyOrR2?.averaged ?? null)}${aboutLocalModels(`, workers' mean ${formatPercent(accuracyOrR2?.mean ?? null)}, worst ${formatPercent(accuracyOrR2?.worst ?? null)}`)}`,
     ...(testSetTexts.averaged
       ? [
-          `tested: the averaged model on ${testSetTexts.averaged}${unlessClientSampling(`; local models on ${testSetTexts.own}`)}`,
+          `tested: the averaged model on ${testSetTexts.averaged}${aboutLocalModels(`; local models on ${testSetTexts.own}`)}`,
         ]
       : []),
     ...(languageModel
       ? [
-          `bits per character: averaged model ${formatBitsPerCharacter(loss?.averaged)}${unlessClientSampling(`, workers' mean ${formatBitsPerCharacter(loss?.mean)}, worst ${formatBitsPerCharacter(loss?.worst)}`)}`,
+          `bits per character: averaged model ${formatBitsPerCharacter(loss?.averaged)}${aboutLocalModels(`, workers' mean ${formatBitsPerCharacter(loss?.mean)}, worst ${formatBitsPerCharacter(loss?.worst)}`)}`,
         ]
       : []),
     ...(personalizedAccuracy && config.workers > 1
@@ -120,7 +123,7 @@ export function alignColumns(rows: readonly string[][]): string[] {
 }
 
 const formatBitsPerCharacter = (loss: number | null | undefined) =>
-  typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-'
+  typeof loss === 'number' && !Number.isNaN(loss) ? bitsPerCharacter(loss).toFixed(3) : '-'
 
 /** With more classes than this, only those with the lowest recall are listed. */
 const MAX_LISTED_RECALLS = 12

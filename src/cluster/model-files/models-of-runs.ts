@@ -9,6 +9,7 @@ import {
   buildBaseModel,
   computeProduct,
   copyToLayout,
+  hasDpOnOwnData,
   hasGroups,
   IMPORT_LIMITS,
   type InputSettings,
@@ -73,7 +74,8 @@ export function toModelWithProvenance(
     provenance: {
       dataset,
       heldOutImages,
-      ...dataProvenance,
+      // A fingerprint would reveal an example to whoever knows the others.
+      ...(!hasDpOnOwnData(config) && dataProvenance),
       privacy,
       from: parseProvenance(parent)?.from,
     },

@@ -51,6 +51,8 @@ export const evaluationEvent = (
   examples: null,
   averagedExamples: null,
   averagedAccuracyOnSample: null,
+  averagedTestedBy: null,
+  meanTrainingLoss: null,
   distanceToMean: 0.25,
   distanceFromStart: step / 10 + rank,
   clientsLow: null,

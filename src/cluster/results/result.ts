@@ -13,6 +13,7 @@ import {
   formatNameList,
   getDataNouns,
   getDataTraits,
+  lacksLocalResults,
   type RunConfig,
   resolveInputFormat,
   sum,
@@ -33,6 +34,11 @@ export type Scores = z.output<typeof scoresSchema>
 /** What the last evaluation of a run has shown. */
 export interface RunResult {
   step: number
+  /**
+   * False if a protection keeps the results of other workers' local models in their tabs. Every
+   * `mean` and `worst` is then NaN.
+   */
+  hasLocalResults: boolean
   accuracy: Scores
   loss: Scores
   /**
@@ -52,10 +58,13 @@ export interface RunResult {
    */
   tested: {
     averaged: number | null
-    fewest: number
-    most: number
+    /** Both are absent without `hasLocalResults`. */
+    fewest?: number
+    most?: number
     /** If the local models were tested on a sample: the averaged model's accuracy on that sample. */
     averagedAccuracyOnSample?: number
+    /** If the averaged model was tested only on one worker's examples: that worker. */
+    averagedTestedBy?: number
   } | null
   /** The step at which the averaged model was last tested; null if it never was. */
   averagedStep: number | null
@@ -92,26 +101,23 @@ export function computeRunResult(
   // Each page receives the events in another order, but their sums must be the same.
   const lastEvaluations = [...evaluationByRank.values()].sort((a, b) => a.rank - b.rank)
   if (lastEvaluations.length === 0) return null
-  const accuracies = lastEvaluations.map(({ accuracy }) => accuracy)
-  const losses = lastEvaluations.map(({ loss }) => loss)
+  const hasLocalResults = !evaluations.some(lacksLocalResults)
+  const toScores: ToScores = (name, averaged, findWorst) => {
+    if (!hasLocalResults) return { mean: Number.NaN, worst: Number.NaN, averaged }
+    const values = lastEvaluations.map((evaluation) => evaluation[name] ?? Number.NaN)
+    return { mean: computeMean(values), worst: findWorst(...values), averaged }
+  }
   const { clientsLow: low, clientsMedian: median, clientsHigh: high } = lastEvaluations[0]
   const averagedEvaluation = lastAveraged ?? lastEvaluations[0]
   return {
     step,
-    accuracy: {
-      mean: computeMean(accuracies),
-      worst: Math.min(...accuracies),
-      averaged: averagedEvaluation.averagedAccuracy,
-    },
-    loss: {
-      mean: computeMean(losses),
-      worst: Math.max(...losses),
-      averaged: averagedEvaluation.averagedLoss,
-    },
-    regression: summarizeRegression(lastEvaluations, averagedEvaluation),
+    hasLocalResults,
+    accuracy: toScores('accuracy', averagedEvaluation.averagedAccuracy, Math.min),
+    loss: toScores('loss', averagedEvaluation.averagedLoss, Math.max),
+    regression: summarizeRegression(averagedEvaluation, toScores),
     classification: summarizeClassification(averagedEvaluation),
-    personalizedAccuracy: summarizePersonalized(lastEvaluations),
-    tested: summarizeTestSizes(lastEvaluations, averagedEvaluation),
+    personalizedAccuracy: hasLocalResults ? summarizePersonalized(lastEvaluations) : null,
+    tested: summarizeTestSizes(hasLocalResults ? lastEvaluations : [], averagedEvaluation),
     averagedStep: averagedEvaluation.averagedAccuracy === null ? null : averagedEvaluation.step,
     consensusDistance: averagedEvaluation.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },
@@ -121,23 +127,22 @@ export function computeRunResult(
   }
 }
 
+/** Combines a result of the local models with that of the averaged model. */
+type ToScores = (
+  name: 'accuracy' | 'loss' | 'r2' | 'rmse' | 'mae',
+  averaged: number | null,
+  findWorst: (...values: number[]) => number,
+) => Scores
+
 function summarizeRegression(
-  evaluations: readonly EvaluationEvent[],
-  averagedEvaluation: EvaluationEvent,
+  { r2, averagedR2, averagedRmse, averagedMae }: EvaluationEvent,
+  toScores: ToScores,
 ): RunResult['regression'] {
-  if (evaluations[0].r2 == null) return null
-  const toScores = (
-    name: 'r2' | 'rmse' | 'mae',
-    averaged: number | null,
-    findWorst = Math.max,
-  ): Scores => {
-    const values = evaluations.map((evaluation) => evaluation[name] ?? Number.NaN)
-    return { mean: computeMean(values), worst: findWorst(...values), averaged }
-  }
+  if (r2 == null && averagedR2 == null) return null
   return {
-    r2: toScores('r2', averagedEvaluation.averagedR2, Math.min),
-    rmse: toScores('rmse', averagedEvaluation.averagedRmse),
-    mae: toScores('mae', averagedEvaluation.averagedMae),
+    r2: toScores('r2', averagedR2, Math.min),
+    rmse: toScores('rmse', averagedRmse, Math.max),
+    mae: toScores('mae', averagedMae, Math.max),
   }
 }
 
@@ -166,16 +171,22 @@ function summarizeTestSizes(
   averagedEvaluation: EvaluationEvent,
 ): RunResult['tested'] {
   const counts = evaluations.flatMap(({ examples }) => examples ?? [])
-  if (counts.length === 0) return null
+  const { averagedExamples: averaged, averagedTestedBy } = averagedEvaluation
+  if (averagedTestedBy !== null) return { averaged, averagedTestedBy }
+  if (counts.length === 0) return averaged === null ? null : { averaged }
   const sampleAccuracies = evaluations.flatMap((event) => event.averagedAccuracyOnSample ?? [])
   const haveAllSampled = sampleAccuracies.length === evaluations.length
   return {
-    averaged: averagedEvaluation.averagedExamples,
+    averaged,
     fewest: Math.min(...counts),
     most: Math.max(...counts),
     ...(haveAllSampled && { averagedAccuracyOnSample: computeMean(sampleAccuracies) }),
   }
 }
+
+/** Returns " of worker 2 only" if the averaged model was tested so, and otherwise an empty text. */
+export const describeSoleTester = (testSizes: RunResult['tested'] | undefined): string =>
+  testSizes?.averagedTestedBy === undefined ? '' : ` of worker ${testSizes.averagedTestedBy} only`
 
 /**
  * Describes on what the averaged model and the local models (`own`) were tested, such as "10,000
@@ -200,12 +211,13 @@ export function describeTestSets(
   let eachPhrase = isTestSetSplit ? 'each, which together are the same ones' : 'each'
   if (sampleAccuracy !== undefined)
     eachPhrase = `each, on which the averaged model reaches ${(100 * sampleAccuracy).toFixed(1)} %`
+  const testerNote = describeSoleTester(testSizes)
   const personalNote =
     config.personal === 'none' ? '' : `, with the personal tensors of ${personalTensorsOwner}`
   const localCounts =
     minLocalCount === maxLocalCount ? maxLocalCount : `${minLocalCount} to ${maxLocalCount}`
   return {
-    averaged: averagedCount ? `${averagedCount} ${examplesNoun}${personalNote}` : null,
+    averaged: averagedCount ? `${averagedCount} ${examplesNoun}${testerNote}${personalNote}` : null,
     own: maxLocalCount ? `${localCounts} ${examplesNoun} ${eachPhrase}` : null,
   }
 }

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { type Backend, drawParticipants, resolveConfig } from '../../engine/index.ts'
+import { type Backend, computeMean, drawParticipants, resolveConfig } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
 import { decodeFrame } from '../../p2p/wire/frame.ts'
 import { type Happening, runCluster, simd, smallNetwork } from './cluster.fixture.ts'
@@ -156,4 +156,16 @@ it('gradients with a share of the noise are not clipped again, and a note says s
   expect(resolveConfig({ ...shared, clipNorm: 0.1 }).notes).toContainEqual(
     expect.objectContaining({ field: 'clipNorm' }),
   )
+})
+
+it('with secure aggregation, each evaluation has the mean training loss since the one before', async () => {
+  const { events } = await runCluster(configOf({ algorithm: 'dmsgd', secureAggregation: true }))
+  const steps = events.filter((event) => event.type === 'step')
+  const evaluations = events.filter((event) => event.type === 'evaluation')
+  expect(evaluations).toHaveLength(3 * 4)
+  for (const { step: end, meanTrainingLoss } of evaluations) {
+    const start = 8 * Math.floor((end - 1) / 8)
+    const losses = steps.flatMap(({ step, loss }) => (step > start && step <= end ? loss : []))
+    expect(meanTrainingLoss).toBeCloseTo(computeMean(losses), 5)
+  }
 })

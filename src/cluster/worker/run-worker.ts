@@ -13,6 +13,7 @@ import {
   findAlgorithm,
   getAlgorithmWithCompression,
   getTask,
+  hasDpOnOwnData,
   hasPublicNoise,
   hasSecureAggregation,
   LabError,
@@ -121,7 +122,7 @@ async function prepareWorker(
   if (data.datasetCopy) checksums.datasetOrder = data.datasetCopy.orderChecksum
   const facts = {
     parameters: sharedTensors.parameters.length,
-    shards: data.counts,
+    shards: hasDpOnOwnData(config) && !options.isSimulated ? [] : data.counts,
     shardSize: data.shardSize,
     batchesPerPass: 'clients' in batchOptions ? undefined : batchOptions.batches.batchesPerPass,
     checksums,

@@ -86,7 +86,8 @@ export interface TrainingFacts {
   parameters: number
   /**
    * shards[rank][class]: number of images of each class that each worker has. With own data, the
-   * workers of other tabs and threads have 0.
+   * workers of other tabs and threads have 0. It is empty if differential privacy keeps the counts
+   * in their tabs.
    */
   shards: number[][]
   shardSize: number

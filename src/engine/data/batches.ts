@@ -114,10 +114,10 @@ export class BatchStream implements BatchSource {
        */
       round?: number
       /**
-       * Makes each pass use every example of the shard at most once, whatever the length of an
-       * epoch. The privacy accountant of DP-SGD relies on that.
+       * Makes each pass use at most this many examples of the shard, and none of them twice,
+       * whatever the length of an epoch. The privacy accountant of DP-SGD relies on that.
        */
-      oncePerPass?: boolean
+      examplesPerPass?: number
     },
     /** The number of examples in an epoch. */
     epochSize = shard.labels.length,
@@ -130,7 +130,7 @@ export class BatchStream implements BatchSource {
       worker,
       context: contextLength,
       round,
-      oncePerPass,
+      examplesPerPass,
     } = options
     const shardSize = shard.labels.length
     const isClient = round !== undefined
@@ -145,10 +145,10 @@ export class BatchStream implements BatchSource {
     this.charactersPerLabel = contextLength
       ? countCharacters(shard.images) / shard.images.length
       : 1
-    this.batchesPerPass = oncePerPass
-      ? countBatchesPerPass(shardSize, batchSize)
+    this.batchesPerPass = examplesPerPass
+      ? countBatchesPerPass(examplesPerPass, batchSize)
       : toWholeBatches(epochSize / batchSize)
-    const orderLength = oncePerPass ? shardSize : Math.ceil(epochSize / shardSize) * shardSize
+    const orderLength = examplesPerPass ? shardSize : Math.ceil(epochSize / shardSize) * shardSize
     this.order = Uint32Array.from({ length: orderLength }, (_, i) => i % shardSize)
     this.imagesPerStep = batchSize
     const streamKeys = isClient ? [worker, round] : [worker]
@@ -222,9 +222,9 @@ export class BatchStream implements BatchSource {
 
   take(): Batch {
     this.reshuffleIfExhausted()
-    const { batchSize, context: contextLength } = this.options
+    const { batchSize, context: contextLength, examplesPerPass = this.order.length } = this.options
     const exampleBytes = this.images.bytes.length / batchSize
-    const exampleCount = Math.min(batchSize, this.order.length - this.nextBatchIndex * batchSize)
+    const exampleCount = Math.min(batchSize, examplesPerPass - this.nextBatchIndex * batchSize)
     const bytes = this.images.bytes.subarray(0, exampleCount * exampleBytes)
     const labels = this.labels.subarray(0, exampleCount)
     // Every example of a run gets its own dropout seed. The counter is hashed, so that consecutive

@@ -257,7 +257,7 @@ describe('a link or partial file', () => {
   })
 
   it('keeps repeatable noise on public data, but does not pass it on to own data', () => {
-    const stored = { ...read('9f6a32c0/config.json'), dataset: 'shapes', privacy: { id: 'dp' } }
+    const stored = { ...read('9f6a32c0/config.json'), privacy: { id: 'dp' } }
     const { values } = migrateSettings({ version: 10, differentialPrivacy: true })
     const ownData = { dataset: 'own', classNames: ['a', 'b'] }
     expect(hasPublicNoise(readPastConfig(stored), true)).toBe(true)

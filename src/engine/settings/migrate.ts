@@ -15,6 +15,7 @@ import { truncateText } from '../base/errors.ts'
 import { getOwnIndices } from '../data/own-indices.ts'
 import { hasUnequalGroups, MIN_ALPHA } from '../data/partition.ts'
 import { findUserData } from '../modalities/index.ts'
+import { hasDpOnOwnData } from '../protection/own-data.ts'
 import { findDifferentialPrivacy, isPrivacySwitch } from '../protection/privacy.ts'
 import { freezesBatchNorm } from './constraints/training.ts'
 import { ConfigError, createConfigIssue, type SettingNote } from './errors.ts'
@@ -266,6 +267,8 @@ function differsFromTodaysTrainer(run: RunConfig, stored: RenamedSettings): bool
     // Frozen BatchNorm was not folded into its convolution, which rounds differently.
     (trainer <= 7 && freezesBatchNorm(run)) ||
     (draw <= 4 && dependsOnDraw) ||
+    // The test split depended on labels, and a pass on the exact number of examples.
+    hasDpOnOwnData(run) ||
     // The user's images were scaled in another way.
     (pipeline <= 5 && run.dataset === 'own')
   )

@@ -15,6 +15,7 @@ import { selectExamples } from '../data/shard.ts'
 import { hasGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { listOptimizerTensors } from '../optimizers/index.ts'
+import { hasDpOnOwnData } from '../protection/own-data.ts'
 import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import { freezesBatchNorm } from '../settings/constraints/training.ts'
@@ -59,6 +60,8 @@ export interface DeviceLoaderOptions extends RunModel {
   config: RunConfig
   definition: AlgorithmDefinition
   worker: number
+  /** Set in a simulation, where all data is in one place. */
+  isSimulated?: boolean
   onEvent(event: SketchEvent): void
   data: Pick<
     WorkerData,
@@ -159,6 +162,7 @@ export class DeviceLoader {
       strip: previewIndices,
       hasCommonModel: usesClientSampling(config),
       keepsOwnState: keepsOwnState(config),
+      soleTester: hasDpOnOwnData(config) && !this.options.isSimulated ? worker : undefined,
       firstWorkerTestsAlone: config.personal !== 'none',
       maxLocalExamples: config.ownModelTests || undefined,
       splitsLocalTests: config.splitLocalTests,

@@ -1,7 +1,7 @@
 /* Chooses what the evaluation after the current step includes, runs it, and reports its scores. */
 
 import type { Vector } from '../base/vector.ts'
-import { hasSecureAggregation } from '../protection/privacy.ts'
+import { findDifferentialPrivacy, hasSecureAggregation } from '../protection/privacy.ts'
 import { getQuickEvaluationSizes } from '../settings/rounds.ts'
 import type { SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
@@ -42,7 +42,7 @@ export async function evaluateWorker(
 }
 
 function runEvaluator(
-  { options, progress, device, modelState }: TrainerParts,
+  { options, progress, device, modelState, losses }: TrainerParts,
   sentBytes: SentBytes | null,
 ): Promise<JointEvaluation> {
   const { config, communicator } = options
@@ -53,6 +53,12 @@ function runEvaluator(
   const calibrate =
     calibrateBatchNorm &&
     ((model: Vector) => calibrateBatchNorm(model, { maxExamples: quickSizes?.calibrationImages }))
+  const takeLossTotal = () => {
+    const { sum, count } = losses.takeTotal()
+    return { sum: sum / options.batches.charactersPerLabel, count }
+  }
+  const masksLoss = hasSecureAggregation(config) && !findDifferentialPrivacy(config)
+  const takeTrainingLoss = masksLoss ? takeLossTotal : undefined
   if (quickSizes) {
     // In gradient tracking, an evaluation also averages the `correction` vectors to check that they
     // sum to zero. That would double the bytes of a quick evaluation, so it is left out.
@@ -60,9 +66,11 @@ function runEvaluator(
     // Models can be sent as float16, except with secure aggregation, which has its own number
     // format.
     const sendsFloat16 = !hasSecureAggregation(config)
-    return evaluator
-      .limitExamples(quickSizes)
-      .evaluate(withoutTrackerCheck, communicator, { calibrate, isApproximate: sendsFloat16 })
+    return evaluator.limitExamples(quickSizes).evaluate(withoutTrackerCheck, communicator, {
+      calibrate,
+      takeTrainingLoss,
+      isApproximate: sendsFloat16,
+    })
   }
   const isFinal = progress.step >= config.steps
   const batches = isFinal ? options.fineTuningBatches?.() : undefined
@@ -80,6 +88,7 @@ function runEvaluator(
     sentBytes,
     calibrate,
     fineTune,
+    takeTrainingLoss,
     onAveragedAccuracy,
   })
 }

@@ -23,6 +23,7 @@ import {
   testAveraged,
   testClients,
 } from './joint-test.ts'
+import type { LossTotal } from './losses.ts'
 import { reweightAccuracy } from './metrics.ts'
 import type { PersonalTensors } from './personal-tensors.ts'
 import {
@@ -112,6 +113,8 @@ interface EvaluationOptions {
   calibrate?(parameters: Vector): Promise<void>
   /** Fine-tunes the local model before it is tested. */
   fineTune?: FineTuning
+  /** If given, the workers' training losses are added up along with the averaged model's results. */
+  takeTrainingLoss?(): LossTotal
   /** Whether the models are sent as float16. */
   isApproximate?: boolean
   /** Gets a classifier's main result as soon as it is known, before the local model is tested. */
@@ -162,7 +165,7 @@ export class Evaluator {
     options: EvaluationOptions = {},
   ): Promise<JointEvaluation> {
     const { sentBytes = null, calibrate, fineTune, isApproximate } = options
-    const { hasCommonModel, initialModel } = this.parts
+    const { hasCommonModel, initialModel, soleTester: averagedTestedBy = null } = this.parts
     const testsLocalModel = !hasCommonModel || communicator.size === 1
     const testLocalModel = () => this.testLocalModel(algorithm.model, communicator, fineTune)
     const vectors = await readEvaluatedVectors(this.parts, algorithm)
@@ -183,7 +186,7 @@ export class Evaluator {
     if (!isAveraged) {
       const { scores, predictions } = await testLocalModel()
       return {
-        scores: { ...scores, ...nullAveragedScores, distanceFromStart },
+        scores: { ...scores, ...nullAveragedScores, distanceFromStart, averagedTestedBy },
         predictions: this.isClassifier
           ? { ...predictions, averagedConfusion: null, averagedStrip: null }
           : null,
@@ -199,7 +202,10 @@ export class Evaluator {
     // fine-tuning.
     const knownScore =
       mean.point || singleWorkerResult?.tuned ? undefined : singleWorkerResult?.fullTestScore
-    const averagedResult = await testAveraged(this.parts, vectors, communicator, knownScore)
+    const averagedResult = await testAveraged(this.parts, vectors, communicator, {
+      knownScore,
+      trainingLoss: options.takeTrainingLoss?.(),
+    })
     if (this.isClassifier)
       options.onAveragedAccuracy?.(computeMetrics(this.parts, averagedResult.score).accuracy)
     const localResult = singleWorkerResult ?? (testsLocalModel ? await testLocalModel() : null)
@@ -213,8 +219,10 @@ export class Evaluator {
     return {
       scores: {
         ...scores,
+        meanTrainingLoss: averagedResult.meanTrainingLoss,
         averagedAccuracyOnSample: this.scoreAveragedOnSample(communicator, averagedResult),
         distanceFromStart,
+        averagedTestedBy,
         ...(await testClients(this.parts, algorithm.model, communicator)),
       },
       ...predictionsAndModels,
@@ -401,5 +409,6 @@ const nullAveragedScores = {
   averagedExamples: null,
   averagedAccuracyOnSample: null,
   distanceToMean: null,
+  meanTrainingLoss: null,
   ...clientsNotTested,
 }

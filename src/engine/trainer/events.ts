@@ -50,7 +50,10 @@ export const stepEvent = z.object({
   step: count,
   /** number of passes over this worker's shard so far */
   epoch: numberOrNaN,
-  /** mini-batch cross-entropy in nats, without weight decay */
+  /**
+   * Mini-batch cross-entropy in nats, without weight decay. It is missing with differential
+   * privacy, and with secure aggregation only the worker's own tab has it.
+   */
   loss: numberOrNaN,
   learningRate: numberOrNaN,
   /** time for the gradient and vector algebra of this step */
@@ -105,8 +108,9 @@ export const evaluationEvent = z.object({
   accuracy: numberOrNaN,
   loss: numberOrNaN,
   /**
-   * The same for the averaged model, with the same numbers on every worker. All fields about it are
-   * null if it was not evaluated (config.evaluateAveraged).
+   * The same for the averaged model, with the same numbers on every worker unless
+   * `averagedTestedBy` is set. All fields about it are null if it was not evaluated
+   * (config.evaluateAveraged).
    */
   averagedAccuracy: numberOrNull,
   averagedLoss: numberOrNull,
@@ -186,6 +190,16 @@ export const evaluationEvent = z.object({
    * frequencies and feature skew.
    */
   personalizedAccuracy: numberOrNull.default(null),
+  /**
+   * With secure aggregation: the mean training loss over all workers and over the steps since the
+   * averaged model was last evaluated, from a masked sum. Null with differential privacy.
+   */
+  meanTrainingLoss: numberOrNull.default(null),
+  /**
+   * The worker on whose test examples alone the averaged model was tested, because differential
+   * privacy keeps the results of the others in their tabs. Null if it was tested on those of all.
+   */
+  averagedTestedBy: countOrNull.default(null),
   payloadBytes: count,
   framingBytes: count,
   seconds: numberOrNaN,

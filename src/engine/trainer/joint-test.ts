@@ -15,6 +15,7 @@ import {
   type VectorParts,
 } from './evaluated-vectors.ts'
 import { asEvaluationArray } from './evaluation-average.ts'
+import type { LossTotal } from './losses.ts'
 import { type Score, type ScoringParts, scoreModel, selectPredictions } from './scoring.ts'
 
 export interface JointTestParts extends ScoringParts, VectorParts {
@@ -22,6 +23,11 @@ export interface JointTestParts extends ScoringParts, VectorParts {
   strip: number[]
   /** whether each worker has test images of its own, and so tests on all of them */
   hasOwnTestSet?: boolean
+  /**
+   * This worker's number, if its test results must not be sent. The averaged model's score is then
+   * that on this worker's test examples alone.
+   */
+  soleTester?: number
   /**
    * Whether the first worker tests the averaged model alone. With personal tensors, which are never
    * averaged, the model differs between workers, and the run's file has the first worker's.
@@ -35,12 +41,13 @@ export interface JointTestParts extends ScoringParts, VectorParts {
  * Tests the averaged model with the averaged statistics. Afterwards the worker has its own
  * statistics back.
  * @param knownScore its score on all test images, if that is known already
+ * @param trainingLoss this worker's part of `meanTrainingLoss`, which shares the round
  */
 export async function testAveraged(
   parts: JointTestParts,
   vectors: EvaluatedVectors,
   communicator: Communicator,
-  knownScore?: Score,
+  { knownScore, trainingLoss }: { knownScore?: Score; trainingLoss?: LossTotal },
 ) {
   const { test, hasOwnTestSet, runner } = parts
   const { own, mean } = vectors
@@ -68,26 +75,32 @@ export async function testAveraged(
     parts.strip.map((position) => position - first),
   )
   const consensusTerms = listConsensusTerms(vectors)
+  const poolsScores = parts.soleTester === undefined
   const means = await averageLists(communicator, {
-    lossSum: [ownScore.lossSum],
-    tested: [ownScore.tested],
+    lossSum: poolsScores ? [ownScore.lossSum] : [],
+    tested: poolsScores ? [ownScore.tested] : [],
     ...consensusTerms,
-    errors: ownScore.errors,
-    confusion: ownScore.confusion,
+    errors: poolsScores ? ownScore.errors : [],
+    confusion: poolsScores ? ownScore.confusion : [],
+    trainingLoss: trainingLoss ? [trainingLoss.sum, trainingLoss.count] : [],
     classes: hasOwnTestSet ? [] : stripPredictions.classes,
     probabilities: hasOwnTestSet ? [] : stripPredictions.probabilities,
   })
   const toSum = (mean: number) => mean * workerCount
   const toCount = recoverIntegerSum(workerCount)
+  const [meanLossSum, meanLossCount = 0] = means.trainingLoss
   return {
+    meanTrainingLoss: meanLossCount > 0 ? meanLossSum / meanLossCount : null,
     /** The predicted classes of this worker's part of the examples. */
     ownPredictions: ownScore.classes,
-    score: {
-      confusion: Uint32Array.from(means.confusion, toCount),
-      lossSum: toSum(means.lossSum[0]),
-      errors: Array.from(means.errors, toSum),
-      tested: toCount(means.tested[0]),
-    },
+    score: poolsScores
+      ? {
+          confusion: Uint32Array.from(means.confusion, toCount),
+          lossSum: toSum(means.lossSum[0]),
+          errors: Array.from(means.errors, toSum),
+          tested: toCount(means.tested[0]),
+        }
+      : ownScore,
     strip: hasOwnTestSet
       ? stripPredictions
       : {

@@ -17,6 +17,12 @@ interface UnreportedStep {
   afterReport?(): Promise<void>
 }
 
+/** The training losses of several steps. */
+export interface LossTotal {
+  sum: number
+  count: number
+}
+
 interface LossSource {
   /** the loss of the last gradient */
   readLoss(): Promise<number>
@@ -50,6 +56,7 @@ export class PendingLosses {
   private lastLoss: Promise<number> | null = null
   private isLastLossChecked = true
   private lastModelCheckStep = 0
+  private total: LossTotal = { sum: 0, count: 0 }
 
   constructor(private readonly source: LossSource) {}
 
@@ -95,10 +102,18 @@ export class PendingLosses {
       // A GPU computes steps one after the other, so a step's time begins when the previous loss
       // has arrived.
       report(value, performance.now() - Math.max(startedMs, this.lastReportMs))
+      if (loss) this.total = { sum: this.total.sum + value, count: this.total.count + 1 }
       this.unreported.shift()
       this.lastReportMs = performance.now()
       await afterReport?.()
     }
+  }
+
+  /** Returns the total of the losses that were reported since the last call. */
+  takeTotal(): LossTotal {
+    const { total } = this
+    this.total = { sum: 0, count: 0 }
+    return total
   }
 
   /** Reports all losses, and also waits for the loss of the current step. */

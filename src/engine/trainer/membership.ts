@@ -91,6 +91,8 @@ async function restartForSecureAggregation({
   const commonModel = await modelState.findLastCommonModel(progress.step, rounds.lastAveragedModel)
   device.moveTo(await options.restartFrom(commonModel))
   losses.discardPending()
+  // If the others have sent their losses already, the next sum would consist of this worker's.
+  losses.takeTotal()
 }
 
 async function agreeOnStep(

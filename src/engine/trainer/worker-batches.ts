@@ -64,8 +64,8 @@ export class WorkerBatches {
       applyLabelAttack(config, worker, data.shard, data.classes),
     )
     this.previewIndices = sampleBalanced(data.test.labels, STRIP_IMAGES, config.seed)
-    this.weight =
-      weighsWorkers(config) && !data.clients ? this.shard.labels.length / data.shardSize : undefined
+    const exampleCount = data.publicSize ?? this.shard.labels.length
+    this.weight = weighsWorkers(config) && !data.clients ? exampleCount / data.shardSize : undefined
     this.batchOptions = {
       ...config,
       worker,
@@ -76,7 +76,8 @@ export class WorkerBatches {
       canFlip: config.horizontalFlip !== 'none' && data.canFlip,
       /** Only a text model predicts at several positions, and this is its context length. */
       context: contextLength > 1 ? contextLength : undefined,
-      oncePerPass: findDpSgd(config) !== null && mayShardsDifferInSize(config),
+      examplesPerPass:
+        findDpSgd(config) && mayShardsDifferInSize(config) ? exampleCount : undefined,
     }
   }
 

@@ -184,7 +184,8 @@ describe('the table of the workers’ evaluations', () => {
 
 it('shows the angles and distances that follow from sketches instead of their raw values', () => {
   const table = buildEventTable([sketchEvent(0, 4), sketchEvent(1, 4)])
-  expect(table.slice(0, 2).map((row) => row.slice(-5, -2))).toEqual([
+  const first = table[0].indexOf('gradientAngle')
+  expect(table.slice(0, 2).map((row) => row.slice(first, first + 3))).toEqual([
     ['gradientAngle', 'directionAngle', 'sketchedDistance'],
     [90, 0, Math.SQRT1_2],
   ])

@@ -96,6 +96,8 @@ const trailingColumns = [
   'sketchedDistance',
   'effectiveClasses',
   'averagedAccuracyOnSample',
+  'meanTrainingLoss',
+  'averagedTestedBy',
 ]
 const eventColumns = [...new Set([...leadingColumns, ...eventFields])]
   .filter((name) => ![...structuredFields, ...trailingColumns].includes(name))

@@ -77,11 +77,14 @@ export async function* generateTensorboardRecords(
     if (event.type === 'evaluation' && !stepsWithAveragedModel.has(event.step)) {
       stepsWithAveragedModel.add(event.step)
       const score = {
-        [event.r2 === null ? 'accuracy' : 'r2']: event.averagedR2 ?? event.averagedAccuracy,
+        [event.averagedR2 === null ? 'accuracy' : 'r2']: event.averagedR2 ?? event.averagedAccuracy,
       }
       scalars.push(
         ...tagScalars('averaged_model', { ...score, test_loss: event.averagedLoss }),
-        ...tagScalars('all', { consensus_distance: event.consensusDistance }),
+        ...tagScalars('all', {
+          consensus_distance: event.consensusDistance,
+          train_loss: event.meanTrainingLoss,
+        }),
       )
     }
     yield encodeRecord(startSeconds + event.seconds, event.step, (writer) =>

@@ -105,8 +105,8 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   if (neverPredictedClasses.length > 0 && step === run.config.steps)
     facts.push({ name: 'Never found', value: [formatNameList(neverPredictedClasses)] })
   // The mean and the worst worker are left out where all workers have the same model: before the
-  // first step, and in cross-device runs.
-  if (step > 0 && !isCrossDevice)
+  // first step, and in cross-device runs. A protection may also keep them in the workers' tabs.
+  if (step > 0 && !isCrossDevice && latestEvaluation?.hasLocalResults)
     facts.push(
       { name: scoreLabels.mean, value: formatScore('mean') },
       {

@@ -73,8 +73,12 @@ function chooseHeadline(config: RunConfig, result: RunResult | null) {
   const localTest = { step, testSize: describeTestSize(config, tested, 'local') }
   if (isPersonalized(config) && personalizedAccuracy)
     return { model: 'personal models', accuracy: personalizedAccuracy.mean, ...localTest }
-  if (accuracy.averaged === null || findPartnerKind(config) === 'nobody')
+  if (
+    result.hasLocalResults &&
+    (accuracy.averaged === null || findPartnerKind(config) === 'nobody')
+  )
     return { model: 'local models', accuracy: accuracy.mean, ...localTest }
+  if (accuracy.averaged === null) return null
   return {
     model: 'averaged model',
     accuracy: accuracy.averaged,

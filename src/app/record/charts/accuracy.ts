@@ -14,7 +14,7 @@ export const accuracyChart: Chart = {
   name: 'accuracy',
   appliesTo: 'classification',
   title: 'Test accuracy',
-  help: 'Share of test examples that a model gets right. Each worker tests its local model; the averaged model is the mean of all of them. The band is its 95 % confidence interval, which is wide where few examples were tested.',
+  help: 'Share of test examples that a model gets right. Each worker tests its local model; the averaged model is the mean of all of them. With differential privacy on your own data, each tab sees only the results on its own test examples. The band is the averaged model’s 95 % confidence interval, which is wide where few examples were tested.',
   format: (value) => `${value.toFixed(1)} %`,
   formatTick: (value) => `${value} %`,
   fromZero: true,
@@ -70,12 +70,15 @@ export const rSquaredChart: Chart = {
   ...accuracyChart,
   appliesTo: 'regression',
   title: scores.regression.title,
-  help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its local model on its own rows; the averaged model is tested on those of all.',
+  help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its local model on its own rows; the averaged model is tested on those of all, or with differential privacy in a room only on this tab’s.',
   fromZero: false,
   buildRows: (metrics, axis, smoothing) => {
     const hasR2 = metrics
       .listWorkers()
-      .some(({ evaluations }) => evaluations.findLastRowWith('r2') >= 0)
+      .some(
+        ({ evaluations }) =>
+          evaluations.findLastRowWith('r2') >= 0 || evaluations.findLastRowWith('averagedR2') >= 0,
+      )
     // Without an `r2` column, the accuracy column holds R², clamped to at least 0.
     if (!hasR2) return accuracyChart.buildRows(metrics, axis, smoothing)
     return buildResultRows(metrics, axis, smoothing, {

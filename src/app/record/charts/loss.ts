@@ -2,18 +2,48 @@
  * The charts of the training loss, for classification, regression and language models.
  */
 
-import { bitsPerCharacter, findDifferentialPrivacy } from '../../../engine/index.ts'
+import {
+  bitsPerCharacter,
+  findDifferentialPrivacy,
+  hasSecureAggregation,
+} from '../../../engine/index.ts'
 import { formatAxisValue, formatBits, formatNumber } from '../../base/format.ts'
+import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type Chart, meanLine } from './chart.ts'
 import type { ChartLine } from './drawing/props.ts'
-import { buildStepRows } from './rows.ts'
+import { buildSharedValueRows, buildStepRows, type ChartRow, rawKey } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 /** Draws several workers faintly, behind their mean. */
 const listLossLines = (workerLines: ChartLine[]) =>
   workerLines.length > 1
-    ? [...workerLines.map((line) => ({ ...line, faint: true })), meanLine]
+    ? [...workerLines.map((line) => ({ ...line, faint: true })), { ...meanLine, sparse: true }]
     : workerLines
+
+const lacksLossOfWorker = (metrics: MetricsStore) =>
+  metrics.listWorkers().some(({ steps }) => steps.findLastRowWith('loss') < 0)
+
+/**
+ * With secure aggregation, a tab has only its own worker's loss. The mean then comes from the masked
+ * sum of each evaluation.
+ * @param factor converts nats to the chart's unit
+ */
+function createLossRowBuilder(factor: number): Chart['buildRows'] {
+  return (metrics, axis, smoothing, run) => {
+    const stepRows = buildStepRows(metrics, axis, smoothing, { columns: ['loss'], factor })
+    const maskedMeans = buildSharedValueRows(metrics, axis, 'meanTrainingLoss', 'mean')
+    const isMasked = run ? hasSecureAggregation(run.config) : maskedMeans.length > 0
+    if (!isMasked || !lacksLossOfWorker(metrics)) return stepRows
+    const rowByStep = new Map<number, ChartRow>()
+    const withoutMean = { mean: undefined, [rawKey('mean')]: undefined }
+    for (const row of stepRows) rowByStep.set(row.step, { ...row, ...withoutMean })
+    for (const { x, step, mean } of maskedMeans) {
+      const row = rowByStep.get(step) ?? { x, step }
+      rowByStep.set(step, { ...row, mean: factor * mean })
+    }
+    return [...rowByStep.values()].sort((a, b) => a.step - b.step)
+  }
+}
 
 /** Each worker's cross-entropy on its current batch, and the mean over the workers. */
 export const trainingLossChart: Chart = {
@@ -21,12 +51,11 @@ export const trainingLossChart: Chart = {
   appliesTo: 'classification',
   title: 'Training loss',
   unit: 'nats',
-  help: 'How wrong a worker is about the examples it trains on (cross-entropy). With ten classes, guessing gives 2.3; a perfect model gives 0.',
+  help: 'How wrong a worker is about the examples it trains on (cross-entropy). With ten classes, guessing gives 2.3; a perfect model gives 0. With secure aggregation, a tab sees its own worker’s loss, and at each evaluation the mean since the previous one.',
   format: formatNumber,
   canSmooth: true,
-  redrawsOn: 'steps',
-  buildRows: (metrics, axis, smoothing) =>
-    buildStepRows(metrics, axis, smoothing, { columns: ['loss'] }),
+  redrawsOn: 'events',
+  buildRows: createLossRowBuilder(1),
   listLines: listLossLines,
   summaryKey: 'mean',
   explainEmpty: ({ config }) =>
@@ -54,9 +83,8 @@ export const trainingBitsChart: Chart = {
   format: (value) => chartTexts.languageModel.bits(formatBits(value)),
   formatTick: formatAxisValue,
   canSmooth: true,
-  redrawsOn: 'steps',
-  buildRows: (metrics, axis, smoothing) =>
-    buildStepRows(metrics, axis, smoothing, { columns: ['loss'], factor: BITS_PER_NAT }),
+  redrawsOn: 'events',
+  buildRows: createLossRowBuilder(BITS_PER_NAT),
   listLines: listLossLines,
   summaryKey: 'mean',
   explainEmpty: ({ config }) =>

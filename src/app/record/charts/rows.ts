@@ -6,7 +6,11 @@
 import { computeWilsonInterval } from '../../../cluster/index.ts'
 import { computeMean } from '../../../engine/index.ts'
 import { downsampleLine } from '../metrics/downsample.ts'
-import { listCompleteSketchedSteps, listEvaluatedSteps } from '../metrics/latest.ts'
+import {
+  findLatestResult,
+  listCompleteSketchedSteps,
+  listEvaluatedSteps,
+} from '../metrics/latest.ts'
 import type {
   EvaluationColumn,
   MetricsStore,
@@ -174,12 +178,13 @@ export function buildResultRows(
   { localColumn, averagedColumn, factor, pickWorst }: ResultSource,
 ): ChartRow[] {
   const workerKeys = metrics.listWorkers().map(({ rank }) => workerKey(rank))
+  const hasLocalResults = findLatestResult(metrics)?.hasLocalResults
   const buildRowAt = (step: number): ChartRow => {
     const row = buildEvaluationRow(metrics, axis, localColumn, step, factor)
     const averagedResult = averagedColumn && readSharedValue(metrics, step, averagedColumn)
     // Before the first step, all workers have the same model, and their results differ only because
     // each is tested on a few examples. So all are drawn with the averaged model's result.
-    if (step === 0 && averagedResult !== undefined)
+    if (step === 0 && averagedResult !== undefined && hasLocalResults)
       for (const key of [...workerKeys, 'mean']) row[key] = averagedResult * factor
     const testedExamples =
       averagedColumn === 'averagedAccuracy' && readSharedValue(metrics, step, 'averagedExamples')
@@ -190,7 +195,8 @@ export function buildResultRows(
     }
     return {
       ...row,
-      worst: pickWorst(workerKeys.flatMap((key) => row[key] ?? [])),
+      mean: hasLocalResults ? row.mean : undefined,
+      worst: hasLocalResults ? pickWorst(workerKeys.flatMap((key) => row[key] ?? [])) : undefined,
       averaged: averagedResult === undefined ? undefined : averagedResult * factor,
     }
   }

@@ -56,7 +56,7 @@ export function listEvaluatedSteps(
 /** The per-class accuracies at the latest evaluation. */
 export interface LatestClassAccuracies {
   step: number
-  /** the workers that have reported this evaluation, sorted by rank */
+  /** the workers whose results of this evaluation are known here, sorted by rank */
   workers: { rank: number; accuracies: number[] }[]
   /** the accuracies of the averaged model; null if it was not evaluated */
   averaged: number[] | null
@@ -78,7 +78,9 @@ export function findLatestClassAccuracies(metrics: MetricsStore): LatestClassAcc
   if (reports.length === 0 || step === 0) return null
   return {
     step,
-    workers: reports.map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
+    workers: reports
+      .filter(({ classAccuracy }) => classAccuracy.length > 0)
+      .map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
     averaged: reports[0].averagedClassAccuracy,
   }
 }

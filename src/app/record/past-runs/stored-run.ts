@@ -182,7 +182,7 @@ export function formatRunScore(
 ): string | null {
   const { field, factor, unit } = scores[getTask({ dataset })]
   const score = (figures.regression?.r2 ?? figures[field])?.[statistic]
-  if (score == null) return null
+  if (score == null || Number.isNaN(score)) return null
   // Accuracy and R² have the unit percent, and the score of a language model has none.
   return unit ? formatPercent(score) : chartTexts.languageModel.bits(formatBits(factor * score))
 }

@@ -5,7 +5,7 @@
  * checksums of its data and weights.
  */
 
-import { describeMissingClasses } from '../../../engine/index.ts'
+import { describeMissingClasses, hasDpOnOwnData } from '../../../engine/index.ts'
 import { mergeShardClassCounts } from '../../datasets/dataset-loader.ts'
 import type { RunStatus } from '../plan.ts'
 import { findWorkerNumber } from '../workers.ts'
@@ -50,7 +50,10 @@ export const startWhenReady: Rule = (status, { members }) => {
   const firstFacts = members[0].report?.facts
   if (!firstFacts || !members.every((member) => isReady(member, status))) return null
   const shards = mergeClassCounts(status, members)
-  const problem = explainMismatchAmong(members) ?? describeMissingClasses(status.config, shards)
+  const missingClasses = hasDpOnOwnData(status.config)
+    ? null
+    : describeMissingClasses(status.config, shards)
+  const problem = explainMismatchAmong(members) ?? missingClasses
   if (problem !== null) return { phase: 'failed', message: problem }
 
   const stepTimesMs = members.map(({ report }) => report?.stepMs)

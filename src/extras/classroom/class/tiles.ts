@@ -116,7 +116,10 @@ export function buildClassTiles(
         worker && run?.phase === 'running' && !lost
           ? worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank))
           : null,
-      result: run && worker && worker.evaluations.length > 0 ? getLatestResult(run, worker) : null,
+      result:
+        run && worker && worker.evaluations.findLastRowWith('accuracy') >= 0
+          ? getLatestResult(run, worker)
+          : null,
       shard: rank === null ? null : (run?.shards?.[rank] ?? null),
       nextRun: run && tab ? findNextRunChange(rank, nextRanks.get(id) ?? null, tab.sitsOut) : null,
     }

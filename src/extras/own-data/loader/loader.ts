@@ -18,15 +18,20 @@ import {
   backbone,
   buildNormalizationTable,
   countExamplesByClass,
+  countPublicTrainingExamples,
   createInMemoryClients,
   type Examples,
   findUserData,
   getDataNouns,
   getModality,
+  hasDpOnOwnData,
   LabError,
+  type RunConfig,
   resolveInputFormat,
   resolveRawDataFormat,
+  roundDownCount,
   sum,
+  usesPublicSize,
   type WorkerData,
 } from '../../../engine/index.ts'
 import { countImagesToEmbed } from '../embeddings/duration.ts'
@@ -60,7 +65,7 @@ export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
 }
 
 function buildWorkerData(request: DataRequest, examples: Examples | undefined): WorkerData {
-  const { config, worker } = request
+  const { config, worker, expectedIdentity } = request
   const identity = examples && checkIdentity(request, examples)
   const format = resolveRawDataFormat(config)
   const { imageShape, layout } = format
@@ -68,7 +73,10 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
   const classCountsByWorker = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
     new Array<number>(classCount).fill(0),
   )
-  const { shard, test } = splitExamples(examples, config, worker)
+  // Only a checkpoint of these very examples keeps the split of an earlier release. A host cannot
+  // ask for it through the settings.
+  const splitSettings = expectedIdentity ? config : { ...config, earlierTrainer: undefined }
+  const { shard, test } = splitExamples(examples, splitSettings, worker)
   if (examples) classCountsByWorker[worker] = countExamplesByClass(examples.labels, classCount)
   return withFeatureSkew(config, worker, {
     imageShape,
@@ -76,6 +84,10 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
     table: buildNormalizationTable(format),
     shard,
     shardSize: Math.floor(config.trainImages / config.workers),
+    publicSize:
+      examples && usesPublicSize(splitSettings)
+        ? countPublicSize(config, examples, shard)
+        : undefined,
     test,
     hasOwnTestSet: true,
     ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
@@ -87,6 +99,13 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
      */
     shown: findUserData(config)?.showsExamples ? undefined : null,
   })
+}
+
+/** Returns the rounded number of training examples, which is never more than the shard has. */
+function countPublicSize(config: RunConfig, examples: Examples, shard: Examples): number {
+  return examples.isTest || config.heldOutImages > 0
+    ? roundDownCount(shard.labels.length)
+    : countPublicTrainingExamples(examples.labels.length)
 }
 
 /**
@@ -108,8 +127,9 @@ function checkIdentity(
     config.earlierTrainer && config.dataset === 'own' && config.testSplit === 'ungrouped'
   if (hadOtherScaling && expectedIdentity.count === identity.count) return identity
   const examplesNoun = getDataNouns(config.dataset).examples
+  // The whole room reads this message, and differential privacy hides the exact count.
   const difference =
-    expectedIdentity.count === identity.count
+    expectedIdentity.count === identity.count || hasDpOnOwnData(config)
       ? 'has other ones now, or another order'
       : `had ${expectedIdentity.count}, and has ${identity.count} now`
   throw new LabError(

@@ -167,7 +167,7 @@ describe('differential privacy', () => {
   // Epsilon at delta 1e-5 is from dp-accounting's PLDAccountant, for a GaussianDpEvent(3) that is
   // composed so many times, and a GaussianDpEvent(1 / sqrt(2 × 0.21)) for the statistics.
   it.each([
-    { sizes: [200, 75, 120], uses: 14, epsilon: 6.52507 },
+    { sizes: [200, 64, 120], uses: 14, epsilon: 6.52507 },
     { sizes: [200, 15, 120], uses: 40, epsilon: 11.28504 },
   ])(
     'counts how often a row is really used, with tables of $sizes',

@@ -21,6 +21,7 @@ import {
   type RunConfig,
   resolveRawDataFormat,
   selectExamples,
+  usesPublicSize,
 } from '../../../engine/index.ts'
 import { findFirstCopies } from './duplicates.ts'
 import { computeExamplesFingerprint } from './fingerprint.ts'
@@ -227,7 +228,10 @@ function drawShards(
     indices: selectValues(pool.indices),
   }).map((positionList) => positionList.map((i) => positions[i]))
   const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
-  return firstCopyPositions && isRandom && config.testSplit !== 'ungrouped'
+  return firstCopyPositions &&
+    isRandom &&
+    config.testSplit !== 'ungrouped' &&
+    !usesPublicSize(config)
     ? gatherDuplicates(positionsByRank, firstCopyPositions)
     : positionsByRank
 }
@@ -267,7 +271,8 @@ function findModelTestPositions(
   const areShards = pool.areShards && pool.parts.length === split.workers
   return partitionExamples(
     { ...pool, areShards },
-    { ...config, ...split, parent: '' },
+    // Models that record their data were all split by class.
+    { ...config, ...split, parent: '', privacy: { id: 'none' } },
   ).getTestPositions()
 }
 
@@ -291,9 +296,8 @@ export function selectTestExamples(
 }
 
 /**
- * Returns the fingerprint that a model's file records. With differential privacy, it covers only
- * the class counts, which are public anyway, because a hash of the examples would reveal one of
- * them to whoever knows the others.
+ * Returns the fingerprint that a model's file records. With differential privacy, a file gets none,
+ * but earlier releases recorded one of the class counts.
  */
 const computePublicFingerprint = (allExamples: Examples, isPrivate: boolean) =>
   computeExamplesFingerprint(

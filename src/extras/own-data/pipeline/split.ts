@@ -1,6 +1,6 @@
 /*
- * Splits a worker's own examples into a training and a test set, stratified by class. A "position"
- * is an index into the worker's examples.
+ * Splits a worker's own examples into a training and a test set, stratified by class unless the
+ * run has differential privacy. A "position" is an index into the worker's examples.
  */
 
 import {
@@ -19,6 +19,7 @@ import {
   shuffle,
   sum,
   USER_DATA_TEST_SHARE,
+  usesPublicSize,
 } from '../../../engine/index.ts'
 import { findFirstCopies } from './duplicates.ts'
 
@@ -29,11 +30,22 @@ import { findFirstCopies } from './duplicates.ts'
 const MAX_HELD_OUT_SHARE = 0.49
 
 type SplitSettings = InputSettings &
-  Pick<RunConfig, 'seed' | 'testImages' | 'workers' | 'testSplit' | 'heldOutImages' | 'trainImages'>
+  Pick<
+    RunConfig,
+    | 'seed'
+    | 'testImages'
+    | 'workers'
+    | 'testSplit'
+    | 'heldOutImages'
+    | 'trainImages'
+    | 'privacy'
+    | 'earlierTrainer'
+  >
 
 /**
  * Returns the positions of a worker's held-out examples: a share of each class. Duplicates of an
- * example stay on the same side.
+ * example stay on the same side. With differential privacy, the choice ignores the examples, because
+ * one of them must not decide which others are trained on.
  */
 export function chooseHeldOutPositions(
   examples: Examples,
@@ -50,17 +62,19 @@ export function chooseHeldOutPositions(
     ? config.testImages / config.workers
     : exampleCount
   const share = Math.min(targetShare, maxHeldOutCount / exampleCount)
-  const classCounts = countExamplesByClass(labels, classNames.length)
-  const quotas = classCounts.map((count) => Math.round(count * share))
-  // With only one or two examples of every class, all quotas round to 0. The largest class then
-  // gives one.
-  if (!quotas.some((count) => count > 0)) quotas[classCounts.indexOf(Math.max(...classCounts))] = 1
   // Only tables have a `layout`. The held-out rows of a table do not depend on the rank, so that
   // its owner can compare models from different runs on them.
   const shuffledPositions = shuffle(
     [...labels.keys()],
     randomStream(config.seed, 'set aside', layout ? 0 : rank),
   )
+  if (usesPublicSize(config))
+    return new Set(shuffledPositions.slice(0, Math.max(1, Math.round(exampleCount * share))))
+  const classCounts = countExamplesByClass(labels, classNames.length)
+  const quotas = classCounts.map((count) => Math.round(count * share))
+  // With only one or two examples of every class, all quotas round to 0. The largest class then
+  // gives one.
+  if (!quotas.some((count) => count > 0)) quotas[classCounts.indexOf(Math.max(...classCounts))] = 1
   const firstCopyPositions =
     config.testSplit === 'ungrouped' ? null : findFirstCopies(examples, layout)
   const groupedPositions = firstCopyPositions

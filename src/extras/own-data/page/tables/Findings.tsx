@@ -104,10 +104,12 @@ function Metrics() {
     ...(epsilon === null ? [] : [[words.epsilon, epsilon]]),
   ]
   if (metricRows.length === 0) return null
+  const title =
+    result.tested?.averagedTestedBy === undefined ? words.pooledMetrics : words.ownMetrics
   return (
     <>
-      <h3>{words.pooledMetrics}</h3>
-      <ul className="rows" aria-label={words.pooledMetrics}>
+      <h3>{title}</h3>
+      <ul className="rows" aria-label={title}>
         {metricRows.map(([name, value]) => (
           <Group component="li" key={name} justify="space-between" wrap="nowrap">
             <span className="cut">{name}</span> <span className="number">{value}</span>

@@ -146,6 +146,7 @@ export const tableTexts = {
         ...(alone === null || isSignificant ? [] : ['A difference like this one can be chance.']),
       ].join(' '),
     pooledMetrics: 'On the test rows of all tables',
+    ownMetrics: 'On the test rows of your table only',
     recall: (name: string) => `Recall of ${quoteName(name)}`,
     epsilon: 'Privacy loss per row (ε)',
     columnHeaders: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },

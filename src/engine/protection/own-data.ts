@@ -1,0 +1,23 @@
+/* What differential privacy asks of a run on the user's own data, besides noisy gradients. */
+
+import { getDataTraits } from '../modalities/data-traits.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { findDifferentialPrivacy } from './privacy.ts'
+
+type DataProtection = Pick<RunConfig, 'dataset' | 'privacy'>
+
+/**
+ * Whether own data has differential privacy. Epsilon covers only the noisy gradients, so nothing
+ * else that is computed from the examples may leave their tab or enter the model file.
+ */
+export const hasDpOnOwnData = (config: DataProtection): boolean =>
+  findDifferentialPrivacy(config) !== null && getDataTraits(config).isPrivate
+
+/**
+ * Whether the test split ignores labels and duplicates, and training uses only a rounded number of
+ * examples (public-size.ts). A run that an earlier release has begun keeps its split, or it would
+ * be tested on what it has learned.
+ */
+export const usesPublicSize = (
+  config: DataProtection & Pick<RunConfig, 'earlierTrainer'>,
+): boolean => hasDpOnOwnData(config) && !config.earlierTrainer
