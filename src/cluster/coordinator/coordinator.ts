@@ -99,13 +99,12 @@ export class RunCoordinator implements Run {
     room.setInterimPlanFilter(this.fields.restrictStandInPlan)
     room.setActiveRunFinder(findActiveRun)
     this.requests = new PendingRequests(room)
-    this.metrics = new MetricsRelay(room, sentBytes)
+    this.metrics = new MetricsRelay(room, sentBytes, (events) => this.history.add(events))
     this.history = new HistoryRelay(room, (events) => {
       const status = this.plan.run
       if (status) sentBytes.update(status.run, events)
       for (const listener of this.historyListeners) listener(events)
     })
-    this.metrics.onEvents((events) => this.history.add(events))
     this.host = new RunHost(room, this.metrics, this.fields)
     this.checkpoints = new CheckpointRelay(room, this)
     this.state = this.buildState()
@@ -359,7 +358,8 @@ export class RunCoordinator implements Run {
 
   private reportToHost(event: ThreadEvent): void {
     if (event.type === 'ready') this.updateAbout({ backend: event.backend, preparing: null })
-    if (event.type === 'metrics') this.metrics.addOwnEvents(event.run, event.events)
+    if (event.type === 'metrics' && this.worker.config)
+      this.metrics.addOwnEvents(event.run, event.events, this.worker.config)
     // Metrics are usually sent with the next `tick`. But the host must get them before any report
     // that follows them, so they are sent now if the report is about to change.
     const changesReport =

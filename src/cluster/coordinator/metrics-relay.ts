@@ -10,9 +10,11 @@
 import {
   type MetricEvent,
   metricEvent,
+  type RunConfig,
   readMetricEvent,
   resolveInputFormat,
   type StepEvent,
+  toSharedEvent,
 } from '../../engine/index.ts'
 import { hasUnknownType, type PeerId, type Room, splitIntoMessageBatches } from '../../p2p/index.ts'
 import { type RunMessage, type RunStatus, readRoomPlan } from './plan.ts'
@@ -60,6 +62,8 @@ export class MetricsRelay {
   constructor(
     private readonly room: Room,
     readonly sentBytes: SentBytesByWorker,
+    /** Gets the events that may be passed on to other tabs, now or later. */
+    private readonly onSharedEvents: (events: MetricEvent[]) => void,
   ) {}
 
   onEvents(handler: (events: MetricEvent[]) => void): () => void {
@@ -104,12 +108,17 @@ export class MetricsRelay {
     this.becameHostAtMs = performance.now()
   }
 
-  /** Takes events of this page's own worker. */
-  addOwnEvents(runId: string, events: MetricEvent[]): void {
-    this.recordSteps(runId, events)
+  /**
+   * Takes events of this page's own worker.
+   * @param config the settings with which the worker trains, whatever the host has published since
+   */
+  addOwnEvents(runId: string, events: MetricEvent[], config: RunConfig): void {
+    const sharedEvents = events.flatMap((event) => toSharedEvent(config, event) ?? [])
+    this.recordSteps(runId, sharedEvents)
     this.sentBytes.store()
+    this.onSharedEvents(sharedEvents.filter((event) => !this.isTakenFromHost(event)))
     this.notifyHandlers(events.filter((event) => !this.isTakenFromHost(event)))
-    this.queueForSending(events)
+    this.queueForSending(sharedEvents)
   }
 
   /** Takes events from another tab. */
@@ -127,9 +136,11 @@ export class MetricsRelay {
       return this.room.banPeer(from, 'it sent metrics that cannot be')
     const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
     this.recordSteps(runId, acceptedEvents)
-    this.notifyHandlers(
-      acceptedEvents.filter((event) => event.rank !== ownRank || this.isTakenFromHost(event)),
+    const newEvents = acceptedEvents.filter(
+      (event) => event.rank !== ownRank || this.isTakenFromHost(event),
     )
+    this.onSharedEvents(newEvents)
+    this.notifyHandlers(newEvents)
     if (this.room.isHost) this.queueForSending(acceptedEvents)
   }
 

@@ -5,6 +5,7 @@
  * `status.roster` lists the workers that train now.
  */
 
+import type { RunConfig } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { RunGuard } from '../terms/run-guard.ts'
 import { listPartners } from '../worker/partners.ts'
@@ -21,6 +22,8 @@ import { findWorkerNumber, predictRoster } from './workers.ts'
 const IDENTITY_STORAGE_KEY = 'tabswarm-worker'
 
 export class OwnWorker {
+  /** The settings with which the training thread was last told to prepare. */
+  config: RunConfig | null = null
   private state = initialWorkerState
   /** The room's run, whether or not this tab takes part. */
   private status: RunStatus | null = null
@@ -97,6 +100,7 @@ export class OwnWorker {
     this.state = state
     for (const order of orders) {
       if (!this.admitOrder(order)) return
+      if (order.type === 'prepare') this.config = order.config
       this.postOrder(this.addSentBytes(order))
     }
     if (this.state.report !== previousReport) this.room.updateOwnTab({ report: this.state.report })
