@@ -78,6 +78,8 @@ function listActiveSettings(config: RunConfig): ActiveSetting[] {
   const draft = { ...toDraft(config), ...(isCrossDevice && { rounds: String(config.steps) }) }
   const settings = listActiveFields(draft)
     .filter(({ path }) => !isCrossDevice || path !== 'steps')
+    // Nobody has chosen this setting, so it does not tell runs apart.
+    .filter(({ path }) => path !== 'repeatableOnPublicData')
     .map((field) => ({
       path: field.path,
       value: toComparableText(field.path, getFieldValue(draft, field)),

@@ -26,6 +26,7 @@ export const privacyLesson: LessonInput = {
     augment: false,
     alpha: 1,
     backend: 'simd',
+    repeatableOnPublicData: true,
   },
   controls: ['privacy', 'learningRate', 'batchSize', 'seed'],
   steps: [
@@ -60,17 +61,11 @@ export const privacyLesson: LessonInput = {
         'So each picture’s gradient is limited to a certain length, and noise of about that length is added. This is called differential privacy. The ε next to the run’s progress says how much has been revealed about any single picture. Lower is better.',
       ],
       trials: [
-        {
-          label: 'Masks and noise',
-          config: { privacy: { id: 'secure-aggregation-and-dp' }, repeatableOnPublicData: true },
-        },
-        { label: 'Noise alone', config: { privacy: { id: 'dp' }, repeatableOnPublicData: true } },
+        { label: 'Masks and noise', config: { privacy: { id: 'secure-aggregation-and-dp' } } },
+        { label: 'Noise alone', config: { privacy: { id: 'dp' } } },
         {
           label: 'Masks, and four times the noise',
-          config: {
-            privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 4 },
-            repeatableOnPublicData: true,
-          },
+          config: { privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 4 } },
         },
       ],
       panels: ['averaged', 'numbers'],

@@ -31,6 +31,7 @@ export const canaryLesson: LessonInput = {
     evaluateEvery: 100,
     evaluateAveraged: 'always',
     backend: 'simd',
+    repeatableOnPublicData: true,
   },
   controls: ['canary', 'canaryShare', 'privacy', 'steps', 'seed'],
   steps: [
@@ -55,10 +56,7 @@ export const canaryLesson: LessonInput = {
       trials: [
         {
           label: 'Clip gradients and add noise',
-          config: {
-            privacy: { id: 'dp', dpClipNorm: 0.5, noiseMultiplier: 0.3 },
-            repeatableOnPublicData: true,
-          },
+          config: { privacy: { id: 'dp', dpClipNorm: 0.5, noiseMultiplier: 0.3 } },
         },
       ],
       panels: ['testBits'],

@@ -29,7 +29,7 @@ export function EarlierExamplesCard() {
         <p className="dim">{words.explanation}</p>
         <Button onClick={() => logErrors(deleteAll)}>{words.delete}</Button>
       </Group>
-      <Stack gap={8} mah={160} style={{ overflow: 'auto' }} tabIndex={0}>
+      <Stack gap={8} mah={90} style={{ overflow: 'auto' }} tabIndex={0}>
         {runs.map((examples) => (
           <ExamplesOfRun key={examples.runId} {...examples} />
         ))}
