@@ -1,10 +1,10 @@
 /* What differential privacy asks of a run on the user's own data, besides noisy gradients. */
 
 import { getDataTraits } from '../modalities/data-traits.ts'
-import type { RunConfig } from '../settings/fields/index.ts'
-import { findDifferentialPrivacy } from './privacy.ts'
+import type { DataChoice } from '../modalities/modality.ts'
+import { findDifferentialPrivacy, type PrivacySettings } from './privacy.ts'
 
-type DataProtection = Pick<RunConfig, 'dataset' | 'privacy'>
+type DataProtection = DataChoice & PrivacySettings
 
 /**
  * Whether own data has differential privacy. Epsilon covers only the noisy gradients, so nothing
@@ -18,6 +18,5 @@ export const hasDpOnOwnData = (config: DataProtection): boolean =>
  * examples (public-size.ts). A run that an earlier release has begun keeps its split, or it would
  * be tested on what it has learned.
  */
-export const usesPublicSize = (
-  config: DataProtection & Pick<RunConfig, 'earlierTrainer'>,
-): boolean => hasDpOnOwnData(config) && !config.earlierTrainer
+export const usesPublicSize = (config: DataProtection & { earlierTrainer?: true }): boolean =>
+  hasDpOnOwnData(config) && !config.earlierTrainer

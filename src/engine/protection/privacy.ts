@@ -67,7 +67,7 @@ export function applyPrivacySwitch<Id>(id: Id, name: PrivacySwitch, isOn: boolea
   return ids[isOn ? bits | switchBit : bits & ~switchBit]
 }
 
-interface PrivacySettings {
+export interface PrivacySettings {
   privacy: z.output<typeof privacySchema>
 }
 
