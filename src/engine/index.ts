@@ -396,7 +396,7 @@ export {
   toSettingPath,
 } from './settings/paths.ts'
 export { NO_SECURE_AGGREGATION_NOTE } from './settings/recipes/data.ts'
-export { countEpochExamples, USER_DATA_TEST_SHARE } from './settings/recipes/epoch.ts'
+export { countEpochExamples } from './settings/recipes/epoch.ts'
 export {
   namedRecipes,
   type RecipeName,
@@ -488,13 +488,14 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
 export { countBatchesPerPass } from './data/batches.ts'
+export { USER_DATA_TEST_SHARE } from './data/shard.ts'
 export {
   convertEpsilonToRho,
   convertRhoToEpsilon,
   findNoiseMultiplier,
 } from './protection/accountant.ts'
-export { findDpSgd } from './protection/privacy.ts'
 export { hasDpOnOwnData, usesPublicSize } from './protection/own-data.ts'
+export { findDpSgd } from './protection/privacy.ts'
 export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
 export {
   averageWithScalars,

@@ -37,6 +37,7 @@ interface RunControls {
   setSaving(options: { isSaving: boolean }): void
   startFromCheckpoint(config: RunConfigInput, workerCount: number, events?: MetricEvent[]): void
   restoreOwn(workerState: SimulatedWorkerState): void
+  restoreFrom(sender: PeerId, workerState: SimulatedWorkerState): void
   maySendState(): boolean
   onTransferProgress(from: PeerId, stage: string, fraction: number): void
 }
@@ -147,7 +148,7 @@ export class CheckpointRelay {
       const { run, workers: workerStates } = await readCheckpoint(new Blob([message]))
       if (run !== this.coordinator.getState().run?.id) return
       if (this.room.isHost) this.addArrivedState(from, workerStates[0])
-      else this.coordinator.restoreOwn(workerStates[0])
+      else this.coordinator.restoreFrom(from, workerStates[0])
     } catch {
       this.room.banPeer(from, 'it sent a worker that makes no sense')
     }

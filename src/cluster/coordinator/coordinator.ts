@@ -277,6 +277,15 @@ export class RunCoordinator implements Run {
     this.postOrder({ type: 'restore', worker: workerState, isMoved })
   }
 
+  /** Gives this tab's worker a state that another tab has sent, if the terms of its data allow it. */
+  restoreFrom(sender: PeerId, workerState: SimulatedWorkerState): void {
+    const concernsData = workerState.batches !== null || workerState.examples !== undefined
+    if (concernsData && this.terms.devices.includeOthers([sender]))
+      this.guard.update({ hasForeignState: true })
+    this.worker.check()
+    if (this.worker.runId !== null) this.restoreOwn(workerState)
+  }
+
   /**
    * Called while a checkpoint or initial weights arrive, so that the host does not give up on this
    * tab.

@@ -126,7 +126,7 @@ export class RunHost {
     const { locked, isInterimHost, hostId } = this.room.getState()
     if (!locked) return null
     if (isInterimHost)
-      return `The room is locked: only whoever locked it, and is away for a moment, can ${action}.`
+      return `The room is locked: only whoever locked it, and is away, can ${action}.`
     if (requesterId === hostId) return null
     return `The room is locked: only its host (${findTabName(this.room, hostId)}) can ${action}.`
   }

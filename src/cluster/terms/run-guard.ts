@@ -10,6 +10,7 @@ import {
   hasSecureAggregation,
   type MetricEvent,
   type RunConfig,
+  usesPublicSize,
 } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { OwnTerms } from './own-terms.ts'
@@ -36,6 +37,11 @@ interface GuardedRun {
   /** Null until the thread has loaded its shard. */
   batchesPerPass: number | null
   isTraining: boolean
+  /**
+   * Set if another device has sent the worker's order of batches or the fingerprint of its examples.
+   * It could put one example into every batch, or test a guess about the data.
+   */
+  hasForeignState?: boolean
 }
 
 export class RunGuard {
@@ -69,7 +75,11 @@ export class RunGuard {
     }
   }
 
-  update(changes: Partial<Pick<GuardedRun, 'members' | 'batchesPerPass' | 'isTraining'>>): void {
+  update(
+    changes: Partial<
+      Pick<GuardedRun, 'members' | 'batchesPerPass' | 'isTraining' | 'hasForeignState'>
+    >,
+  ): void {
     this.run &&= { ...this.run, ...changes }
   }
 
@@ -120,9 +130,15 @@ export class RunGuard {
     }
   }
 
-  private computeUnchargedRho({ config, batchesPerPass, minPasses }: GuardedRun): number {
+  private computeUnchargedRho({
+    config,
+    batchesPerPass,
+    minPasses,
+    hasForeignState,
+  }: GuardedRun): number {
     const { noiseMultiplier } = findDpSgd(config) ?? {}
-    if (!noiseMultiplier) return Number.POSITIVE_INFINITY
+    if (!noiseMultiplier || !usesPublicSize(config) || hasForeignState)
+      return Number.POSITIVE_INFINITY
     // With DP, a worker sends nothing while it prepares.
     if (batchesPerPass === null) return 0
     const passes = Math.ceil(Math.max(config.steps / batchesPerPass, this.charge.epoch, minPasses))

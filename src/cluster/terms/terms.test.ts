@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { convertRhoToEpsilon, tryResolveConfig } from '../../engine/index.ts'
 import { phases } from '../coordinator/coordinator-world.fixture.ts'
 import { addProtection, findStrictestTerms } from './proposal.ts'
-import { createStep, freshDevices, reportReady } from './terms.fixture.ts'
+import { createImageConfig, createStep, freshDevices, reportReady } from './terms.fixture.ts'
 
 const { world, enter, enterAll, start } = freshDevices()
 const masked = { privacy: { id: 'secure-aggregation' } }
@@ -108,6 +108,18 @@ describe('differential privacy', () => {
     await world.settle()
     expect(pages[1].types().at(-1)).toBe('stop')
     expect(pages[0].state.roster?.members).toEqual([pages[0].id])
+  })
+
+  test('another device chooses neither an earlier trainer nor the order of the batches', async () => {
+    const pages = await enterAll(['ada', 'ben', 'cy'])
+    choose(pages[1], { differentialPrivacy: true })
+    await start(pages, { ...noisy(), earlierTrainer: true })
+    expect(pages[0].state.message).toMatch(/^Tab 2: it has declined/)
+
+    pages[0].coordinator.startFromCheckpoint(createImageConfig(noisy()), 3)
+    await world.settle()
+    pages[1].coordinator.restoreFrom(pages[0].id, { batches: { order: [0, 0, 0] } })
+    expect(pages[1].types().slice(-2)).toEqual(['prepare', 'stop'])
   })
 
   test('too little noise is declined before the first step', async () => {

@@ -412,3 +412,6 @@ export function countExamplesByClass(labels: Uint8Array, classCount: number): nu
   for (const label of labels) counts[label]++
   return counts
 }
+
+/** The share of the user's data that is set aside as the test set. */
+export const USER_DATA_TEST_SHARE = 1 / 5

@@ -3,7 +3,7 @@
  * tell whether one more example is there, so a worker with own data only uses a rounded one.
  */
 
-import { USER_DATA_TEST_SHARE } from '../settings/recipes/epoch.ts'
+import { USER_DATA_TEST_SHARE } from '../data/shard.ts'
 
 /** Rounds a count down to three binary digits: 8, 10, 12, 14, 16, 20, 24, 28, 32, 40 and so on. */
 export function roundDownCount(count: number): number {

@@ -60,8 +60,8 @@ export function describeRunOutcome(
   // A missed class has a recall of 0. The console warns of those only for user data, because short
   // trials on a published data set miss classes all the time.
   if (findUserData(config)) printWarnings(missedClassNotes)
-  const personalizationNotes =
-    config.personal === 'none'
+  const testSetNotes =
+    config.personal === 'none' && tested?.averagedTestedBy === undefined
       ? []
       : [
           `The metrics are those of the averaged model on ${describeTestSets(tested, config).averaged}.`,
@@ -82,7 +82,7 @@ export function describeRunOutcome(
     }),
   }
   return {
-    notes: [...notes, ...personalizationNotes, ...missedClassNotes],
+    notes: [...notes, ...testSetNotes, ...missedClassNotes],
     metrics,
     ...(disagreement && { disagreement }),
   }

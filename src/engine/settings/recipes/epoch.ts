@@ -1,3 +1,5 @@
+import { USER_DATA_TEST_SHARE } from '../../data/shard.ts'
+
 /** The smallest value that the setting `trainImages` allows. */
 const MIN_EPOCH_EXAMPLES = 10
 /** The largest `trainImages` that is suggested. The user may choose more. */
@@ -23,6 +25,3 @@ export const countEpochExamples = (
     workers * batchSize,
     MIN_EPOCH_EXAMPLES,
   )
-
-/** The share of each class of the user's data that is set aside as the test set. */
-export const USER_DATA_TEST_SHARE = 1 / 5

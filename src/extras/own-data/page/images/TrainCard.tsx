@@ -203,8 +203,11 @@ function Outcome() {
   const metrics = useLab((state) => state.metrics)
   // The metrics are changed in place, so their version triggers the rendering.
   useLab((state) => state.metricsVersion)
-  const accuracy = findLatestResult(metrics)?.accuracy.averaged ?? null
-  return accuracy !== null && <p>{words.outcome(formatPercent(accuracy))}</p>
+  const result = findLatestResult(metrics)
+  const accuracy = result?.accuracy.averaged ?? null
+  // With differential privacy, each tab tests the model only on its own images.
+  const isOwnTest = result?.tested?.averagedTestedBy !== undefined
+  return accuracy !== null && <p>{words.outcome(formatPercent(accuracy), isOwnTest)}</p>
 }
 
 function TrainingProgress() {

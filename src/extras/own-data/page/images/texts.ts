@@ -130,7 +130,8 @@ export const teachTexts = {
   trainingWithFriends: (friends: number, progress: string) =>
     `You train with ${friends === 1 ? 'a friend' : `${friends} friends`}: ${progress}`,
   otherRun: 'This room is training something else. Stop that run, or wait until it has finished.',
-  outcome: (accuracy: string) => `Done. The model gets ${accuracy} of the test pictures right.`,
+  outcome: (accuracy: string, areOwn: boolean) =>
+    `Done. The model gets ${accuracy} of ${areOwn ? 'your' : 'the'} test pictures right.`,
   oneClass: 'Add a second class, so that the model has something to choose from.',
   classesWithoutPictures: (names: readonly string[]) =>
     `First draw or take some pictures of ${formatList(names)}. Twenty per class are plenty.`,

@@ -154,7 +154,7 @@ function agreeOnSimulatedLayout(config: RunConfig, targetEpsilon?: number) {
     getWorkerTables(config.workers) ?? [tabTable],
     choice,
     config,
-    targetEpsilon,
+    { targetEpsilon },
   )
 }
 
