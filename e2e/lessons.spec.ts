@@ -251,6 +251,7 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
   const check = teacher.page.getByRole('region', { name: 'Check', exact: true })
   await expect(check.getByRole('alert')).toHaveText(/^essay.html: expected the page/)
   await expect(check.getByRole('row', { name: /^Ada/ }).getByRole('cell')).toHaveText([
+    'checked',
     '1 of 1',
     'same',
     'same',
@@ -258,6 +259,7 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
     'same',
   ])
   await expect(check.getByRole('row', { name: /^Eve edited/ }).getByRole('cell')).toHaveText([
+    'differs',
     '1 of 1',
     'differs',
     'same',

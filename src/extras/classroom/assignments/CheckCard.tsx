@@ -16,8 +16,10 @@ import {
   computeVerdicts,
   countAnswers,
   type SubmissionGroup as FileGroup,
+  type FileVerdict,
   findAnswer,
   groupSubmissions,
+  judgeFile,
   type Verdict,
 } from './check.ts'
 import type { Submission } from './file.ts'
@@ -104,25 +106,32 @@ function SubmissionTable({ group }: { group: FileGroup }) {
         : []
     }),
   )
-  // Whether a student has submitted a result for every run.
-  const hasAllRuns = (submissionIndex: number) =>
-    verdictsByRun.every((verdictsOfRun) => verdictsOfRun[submissionIndex].kind !== 'missing')
-  const completeCount = submissions.filter(
-    (submission, submissionIndex) => hasAllAnswers(submission) && hasAllRuns(submissionIndex),
-  ).length
+  const fileVerdicts = submissions.map((submission, submissionIndex) =>
+    judgeFile(
+      submission,
+      verdictsByRun.map((verdictsOfRun) => verdictsOfRun[submissionIndex]),
+    ),
+  )
+  const checkedCount = fileVerdicts.filter((verdict) => verdict === 'checked').length
   return (
     <section className="checked" aria-label={lesson.title}>
       <h3 dir="auto">{lesson.title}</h3>
       <p className="dim" role="status">
-        {texts.summary(submissions.length, completeCount)}
+        {texts.summary(submissions.length, checkedCount)}
       </p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
       <section className="figures scroll row-table" tabIndex={0} aria-label={lesson.title}>
         <HeadedTable
-          heads={[texts.student, texts.answers, ...assignedRuns.map(({ label }) => label)]}
+          heads={[
+            texts.student,
+            texts.result,
+            texts.answers,
+            ...assignedRuns.map(({ label }) => label),
+          ]}
         >
           <tr>
             <th scope="row">{texts.teacherRuns}</th>
+            <td />
             <td />
             {assignedRuns.map((assignedRun) => (
               <td key={assignedRun.key}>
@@ -147,6 +156,9 @@ function SubmissionTable({ group }: { group: FileGroup }) {
                   </span>
                 )}
               </th>
+              <td>
+                <FileVerdictLabel verdict={fileVerdicts[submissionIndex]} />
+              </td>
               <AnswerCountCell submission={submission} />
               {verdictsByRun.map((verdictsOfRun, runIndex) => (
                 <td key={assignedRuns[runIndex].key}>
@@ -175,7 +187,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
         <button
           type="button"
           className="plain"
-          onClick={() => saveVerdictsCsv(group, verdictsByRun)}
+          onClick={() => saveVerdictsCsv(group, verdictsByRun, fileVerdicts)}
         >
           {texts.table}
         </button>
@@ -200,6 +212,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
 function saveVerdictsCsv(
   { lesson, rows: assignedRuns, submissions }: FileGroup,
   verdictsByRun: Verdict[][],
+  fileVerdicts: FileVerdict[],
 ): void {
   const headings = [
     texts.student,
@@ -208,6 +221,7 @@ function saveVerdictsCsv(
     texts.answers,
     ...assignedRuns.map(({ label }) => label),
     texts.written,
+    texts.result,
   ]
   const lines = submissions.map((submission, submissionIndex) => [
     submission.student,
@@ -216,6 +230,7 @@ function saveVerdictsCsv(
     countAnswers(submission).answeredCount,
     ...verdictsByRun.map((verdictsOfRun) => texts.verdicts[verdictsOfRun[submissionIndex].kind]),
     submission.writtenAt,
+    texts.fileVerdicts[fileVerdicts[submissionIndex]],
   ])
   saveCsvTable(buildRunFileName(lesson.title, Date.now()), [headings, ...lines])
 }
@@ -243,18 +258,20 @@ function SubmissionDate({
 
 const getStudentName = ({ student, fileName }: Submission) => student || fileName
 
-function hasAllAnswers(submission: Submission): boolean {
-  const { answeredCount, questionCount } = countAnswers(submission)
-  return answeredCount === questionCount
-}
-
 function AnswerCountCell({ submission }: { submission: Submission }) {
   const { answeredCount, questionCount } = countAnswers(submission)
   return <td>{texts.answeredCount(answeredCount, questionCount)}</td>
 }
 
+const FileVerdictLabel = ({ verdict }: { verdict: FileVerdict }) => (
+  <span className="judged" data-file-verdict={verdict}>
+    {texts.fileVerdicts[verdict]}
+  </span>
+)
+
 const verdictIcons = {
   same: CheckIcon,
+  'like-others': MinusIcon,
   differs: XIcon,
   'earlier-trainer': MinusIcon,
   missing: MinusIcon,
@@ -263,9 +280,7 @@ const verdictIcons = {
 
 function VerdictLabel({ verdict }: { verdict: Verdict }) {
   const Icon = verdictIcons[verdict.kind]
-  let explanation: string | undefined
-  if ('reason' in verdict) explanation = verdict.reason
-  else if (verdict.kind === 'same') explanation = texts.sameAs[verdict.reference]
+  const explanation = 'reason' in verdict ? verdict.reason : undefined
   return (
     <span className="judged" data-verdict={verdict.kind} title={explanation}>
       <Icon size={13} />

@@ -1,8 +1,8 @@
 /*
  * Checks the runs in students' submissions. Each *row* of an assignment is one run with fixed
  * settings. Training is bitwise reproducible, so the same settings give the same model (by its
- * sha256), accuracy and bytes on every computer. Each run is compared with the teacher's own, or if
- * there is none, with the majority's.
+ * sha256), accuracy and bytes on every computer. Only the teacher's own run verifies a result.
+ * Without one, the majority's shows which files stand out, but students can copy each other's.
  */
 
 import { formatBytes } from '../../../app/api/base.ts'
@@ -16,8 +16,10 @@ import { handInTexts } from './texts.ts'
 const { check: texts } = handInTexts
 
 export type Verdict =
-  /** `reference` is the teacher's own run, or the majority of the other students' runs */
-  | { kind: 'same'; reference: 'own' | 'others' }
+  /** the result is that of the teacher's own run */
+  | { kind: 'same' }
+  /** the teacher has not repeated the run, and most files have this result */
+  | { kind: 'like-others' }
   /** `reason` names the numbers that differ */
   | { kind: 'differs'; reason: string }
   /** the results differ, but an earlier trainer has computed one of them, which may explain that */
@@ -28,6 +30,9 @@ export type Verdict =
    * reference
    */
   | { kind: 'unknown'; reason: string }
+
+/** The verdict on a whole file. */
+export type FileVerdict = 'checked' | 'differs' | 'incomplete' | 'unchecked'
 
 /** Files of the same assignment. */
 export interface SubmissionGroup {
@@ -84,6 +89,19 @@ export const computeVerdicts = (
     })
   })
 
+/**
+ * Returns the verdict on a file from those on its runs. A file is checked only if nobody has edited
+ * it, nothing is missing, and each of its runs is the same as the teacher's.
+ */
+export function judgeFile(submission: Submission, runVerdicts: readonly Verdict[]): FileVerdict {
+  const kinds = runVerdicts.map(({ kind }) => kind)
+  const { answeredCount, questionCount } = countAnswers(submission)
+  if (kinds.includes('differs')) return 'differs'
+  if (kinds.includes('missing') || answeredCount < questionCount) return 'incomplete'
+  const isVerified = kinds.length > 0 && kinds.every((kind) => kind === 'same')
+  return isVerified && submission.isUntouched ? 'checked' : 'unchecked'
+}
+
 interface Reference {
   result: RowResult
   source: 'own' | 'others'
@@ -111,12 +129,15 @@ function chooseReference(
 }
 
 function compareWithReference(result: RowResult, reference: Reference | string): Verdict {
+  // The lab writes the hash of every model, so a file that lacks one was altered.
+  if (lacksHash(result) && typeof reference !== 'string')
+    return { kind: 'differs', reason: texts.noChecksum }
   const caveat = findReproducibilityCaveat(result)
   if (caveat) return { kind: 'unknown', reason: caveat }
   if (typeof reference === 'string') return { kind: 'unknown', reason: reference }
   const { result: referenceResult, source } = reference
   if (fingerprintResult(result) === fingerprintResult(referenceResult))
-    return { kind: 'same', reference: source }
+    return { kind: source === 'own' ? 'same' : 'like-others' }
   const backends = [result, referenceResult].map(describeBackends)
   if (backends[0] !== backends[1])
     return { kind: 'unknown', reason: texts.otherEngine(backends[0], backends[1]) }
@@ -127,6 +148,9 @@ function compareWithReference(result: RowResult, reference: Reference | string):
     return { kind: 'earlier-trainer', reason: texts.referenceOfEarlierTrainer }
   return { kind: 'differs', reason: differences }
 }
+
+const lacksHash = ({ parametersSha256, diverged }: RowResult) =>
+  parametersSha256 === null && !diverged
 
 /**
  * Serializes what must be equal in two runs with the same settings. Their durations need not be.
@@ -163,7 +187,7 @@ const caveatCache = new Map<string, string | null>()
  * reproducible.
  */
 function findReproducibilityCaveat(result: RowResult): string | null {
-  if (result.parametersSha256 === null && !result.diverged) return texts.noChecksum
+  if (lacksHash(result)) return texts.noChecksum
   if (describeBackends(result) === 'auto') return texts.unknownEngine
   const key = `${describeBackends(result)} ${toRowKey(result.config)}`
   const cachedCaveat = caveatCache.get(key)

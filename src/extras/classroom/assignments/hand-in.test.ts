@@ -15,7 +15,7 @@ import {
   type RunConfig,
 } from '../../../engine/index.ts'
 import { escapeText } from '../../experiments/figures/drawing.ts'
-import { computeVerdicts, countAnswers, groupSubmissions } from './check.ts'
+import { computeVerdicts, countAnswers, groupSubmissions, judgeFile } from './check.ts'
 import { type HandIn, parseHandIn, readHandIn, type Submission } from './file.ts'
 import { addSubmissionFiles, useSubmissions } from './handed-in.ts'
 import { renderHandInPage } from './page.ts'
@@ -258,8 +258,8 @@ describe('the check', () => {
   it('compares each run with what most others have', () => {
     const files = [handedIn('Ada'), cheat, handedIn('Bo', { runs: [resultOf(even.config, 0.8)] })]
     expect(ofKinds(files)).toEqual([
-      ['same', 'differs', 'same'],
-      ['same', 'same', 'missing'],
+      ['like-others', 'differs', 'like-others'],
+      ['like-others', 'like-others', 'missing'],
       ['missing', 'missing', 'missing'],
     ])
     expect(computeVerdicts({ rows, submissions: files }, new Map())[0][1]).toEqual({
@@ -287,18 +287,14 @@ describe('the check', () => {
     const ran = (row: AssignmentRow, accuracy: number, more: Partial<RowResult>) =>
       handedIn('Cy', { runs: [resultOf(row.config, accuracy, more)] })
     const onGpu = ran(even, 0.81, { backends: ['wgsl', 'wgsl', 'wgsl'] })
-    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), onGpu])[0]).toEqual([
-      'same',
-      'same',
-      'unknown',
-    ])
-    expect(
-      ofKinds([handedIn('Ada'), handedIn('Bo'), ran(even, 0.8, { parametersSha256: null })])[0][2],
-    ).toBe('unknown')
+    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), onGpu])[0][2]).toBe('unknown')
     const diverged = [5, 6].map((steps) =>
       ran(even, 0.1, { parametersSha256: null, diverged: true, steps }),
     )
-    expect(ofKinds(diverged)[0], 'noticed at different steps').toEqual(['same', 'same'])
+    expect(ofKinds(diverged)[0], 'noticed at different steps').toEqual([
+      'like-others',
+      'like-others',
+    ])
   })
 
   const ofEarlierTrainer = (accuracy: number) =>
@@ -319,6 +315,65 @@ describe('the check', () => {
       'earlier-trainer',
       'earlier-trainer',
     ])
+  })
+
+  describe('of a whole file', () => {
+    const runs = rows.map(({ config }) => resultOf(config, 0.8))
+    const own = new Map(rows.map(({ key }, i) => [key, runs[i]]))
+    const withFirstRun = (changes: Partial<RowResult>) =>
+      saveAndOpen(handInOfStudent('Eve', { runs: [{ ...runs[0], ...changes }, ...runs.slice(1)] }))
+    const judge = (files: Submission[], teacherResults = own) => {
+      const verdicts = computeVerdicts({ rows, submissions: files }, teacherResults)
+      return judgeFile(
+        files[0],
+        verdicts.map(([verdict]) => verdict),
+      )
+    }
+    const invented = {
+      parametersSha256: 'cd'.repeat(32),
+      accuracy: { mean: 1, worst: 1, averaged: 1 },
+    }
+
+    it('passes one with the teacher’s results', () => {
+      expect(judge([withFirstRun({})])).toBe('checked')
+    })
+
+    it('says that a run without its hash differs', () => {
+      const file = withFirstRun({ ...invented, parametersSha256: null })
+      expect(ofKinds([file], own)[0]).toEqual(['differs'])
+      expect(judge([file])).toBe('differs')
+    })
+
+    it.each<[string, Partial<RowResult>]>([
+      ['a GPU', { backends: ['wgsl', 'wgsl', 'wgsl'] }],
+      ['no backend', { backends: [] }],
+      ['an earlier trainer', { config: { ...even.config, earlierTrainer: true } }],
+    ])('does not pass invented results that name %s', (_, excuse) => {
+      expect(judge([withFirstRun({ ...invented, ...excuse })])).toBe('unchecked')
+    })
+
+    it('does not pass a file that agrees only with its own copy', () => {
+      const file = withFirstRun(invented)
+      expect(ofKinds([file, file])[0]).not.toContain('same')
+      expect(judge([file, file], new Map())).toBe('unchecked')
+    })
+
+    it('does not pass a page without its checksum, or an assignment without runs', () => {
+      const page = renderHandInPage(handInOfStudent('Eve', { runs }))
+      const file = { fileName: '', ...parseHandIn(page.replace(/<!-- sha256.*/, '')) }
+      expect(judge([file])).toBe('unchecked')
+      expect(judgeFile(withFirstRun({}), [])).toBe('unchecked')
+    })
+
+    it('goes on naming a file of an unknown version when more files are opened', async () => {
+      const page = renderHandInPage(handInOfStudent('Eve', { runs }))
+      const futurePage = page.replaceAll(`"version":${CONFIG_VERSION}`, '"version":999')
+      await addSubmissionFiles([new File([futurePage], 'future.html')])
+      await addSubmissionFiles([new File([page], 'today.html')])
+      const { files, problems } = useSubmissions.getState()
+      expect(files.map(({ fileName }) => fileName)).not.toContain('future.html')
+      expect(problems.map(({ file }) => file)).toContain('future.html')
+    })
   })
 
   it('finds the row of an earlier release’s run, whose recipe gave it other values', () => {

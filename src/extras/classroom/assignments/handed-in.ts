@@ -86,7 +86,11 @@ export async function addSubmissionFiles(files: readonly File[]): Promise<void> 
         [...previousState.files, ...submissions].map((entry) => [getSubmissionKey(entry), entry]),
       ).values(),
     ],
-    problems,
+    problems: [
+      ...new Map(
+        [...previousState.problems, ...problems].map((problem) => [problem.file, problem]),
+      ).values(),
+    ],
   }))
 }
 

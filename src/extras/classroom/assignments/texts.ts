@@ -80,7 +80,7 @@ export const handInTexts = {
   check: {
     forTeachers: 'For teachers: check what was handed in…',
     title: 'Check',
-    help: 'The same settings give the same model on every computer, down to its sha256. Each run is compared with your own, or if you have not run it, with what most others have. Nothing leaves this page.',
+    help: 'The same settings give the same model on every computer, down to its sha256. A run is verified by your own, so repeat each once. Until then, it is only compared with what most others have. Nothing leaves this page.',
     open: 'Open files…',
     close: 'Close check',
     table: 'Table for spreadsheets (.csv)',
@@ -91,8 +91,15 @@ export const handInTexts = {
     tooLarge: (maxSize: string) =>
       `more than ${maxSize} in one archive; unpack it, and open a part of its files`,
     refused: (file: string, reason: string) => `${file}: ${reason}`,
-    summary: (files: number, complete: number) =>
-      `${formatCount(files)} ${files === 1 ? 'file' : 'files'}, of which ${formatCount(complete)} complete: with all runs and answers.`,
+    summary: (files: number, checked: number) =>
+      `${formatCount(files)} ${files === 1 ? 'file' : 'files'}, of which ${formatCount(checked)} checked: unedited, with all answers, and with the same runs as yours.`,
+    result: 'Result',
+    fileVerdicts: {
+      checked: 'checked',
+      differs: 'differs',
+      incomplete: 'incomplete',
+      unchecked: 'not checked',
+    },
     student: 'Student',
     answers: 'Answers',
     teacherRuns: 'Your runs',
@@ -106,17 +113,14 @@ export const handInTexts = {
       'The page is not as the lab wrote it. Somebody has changed it, or a program has saved it anew. What counts are the numbers in this table, and the answers below.',
     verdicts: {
       same: 'same',
+      'like-others': 'like most',
       differs: 'differs',
       'earlier-trainer': 'earlier trainer',
       missing: 'not run',
       unknown: 'cannot compare',
     },
-    sameAs: {
-      own: 'Same model, accuracy and bytes as in your run',
-      others: 'Same model, accuracy and bytes as in most files',
-    },
     sameExplanation:
-      '“same”: model (sha256), accuracy and bytes are those of your own run, or of most files if you have not run it. Answers are not compared.',
+      '“same”: model (sha256), accuracy and bytes are those of your own run. “like most”: they are those of most files, which proves nothing until you repeat the run. Answers are not compared.',
     findings: 'To look at',
     finding: (student: string, row: string, reason: string) => `${student}, “${row}”: ${reason}.`,
     allAnswers: 'All answers',
