@@ -26,7 +26,7 @@ const run: RunConfigInput = {
   topology: 'ring',
   backend: 'simd',
 }
-const ROOM_SECRET = 'faults'
+const SECRETS = { roomSecret: 'faults', lobbySecret: 'faults' }
 
 export interface Fault {
   name: string
@@ -62,7 +62,7 @@ export class Swarm {
 
   /** As many tabs as there should be train in one run, which has still long to go. */
   async begin(): Promise<void> {
-    this.#server ??= await startServer({ roomSecret: ROOM_SECRET })
+    this.#server ??= await startServer(SECRETS)
     if (this.tabs.length > 0 && (await this.furthest(this.tabs)) > STEPS / 2) await this.finish()
     while (this.tabs.length > TABS) await this.close(this.tabs[TABS])
     if (this.fault.apart === 'network' && !this.network) {
@@ -155,7 +155,7 @@ export class Swarm {
     const port = this.#server?.port
     await this.#server?.close()
     await sleep(2_000)
-    this.#server = await startServer({ port, roomSecret: ROOM_SECRET })
+    this.#server = await startServer({ port, ...SECRETS })
   }
 
   async end(): Promise<void> {

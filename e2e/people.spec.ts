@@ -1,7 +1,16 @@
 import { expect, type Page, test } from '@playwright/test'
 import { violations } from './axe.ts'
 import { quickRun, Tab } from './lab-fixture.ts'
-import { giveName, mistyped, openClass, press, sendCode, startFarServer, visit } from './people.ts'
+import {
+  giveName,
+  mistyped,
+  openClass,
+  press,
+  readInvitation,
+  sendCode,
+  startFarServer,
+  visit,
+} from './people.ts'
 
 let server: Awaited<ReturnType<typeof startFarServer>>
 
@@ -16,6 +25,11 @@ test.afterEach(async ({ browser }) => {
 
 const banner = (page: Page) => page.getByRole('banner')
 const lessonOf = (page: Page) => page.getByRole('region', { name: 'Lesson', exact: true })
+
+/** Waits until a page has entered its room, and sees this many tabs there. */
+async function expectTabs(page: Page, count: number): Promise<void> {
+  await expect(banner(page).first()).toContainText(`· ${count} tab`)
+}
 
 test('four people on one server do four things without noticing each other; one joins another, who is not taken along @slow', async ({
   browser,
@@ -39,18 +53,13 @@ test('four people on one server do four things without noticing each other; one 
   await expect(teaches.getByRole('textbox', { name: 'Name of class Dog' })).toBeVisible()
   await expect(lessonOf(studies)).toBeVisible()
   await expect(looks.getByRole('button', { name: 'Lead a class' })).toBeVisible()
-  for (const { page } of [looking, teaching, studying, training])
-    await expect(page.getByText('Join them?')).toHaveCount(0)
   await teaches.goBack()
   await expect(
     teaches.getByRole('button', { name: 'Lead a class' }),
     'Back leads to the first screen',
   ).toBeVisible()
 
-  // Only the one who trains welcomes company.
-  await looks.reload()
-  await expect(looks.getByText('One person is here. Join them?')).toBeVisible()
-  await press(looks, 'Join them')
+  await looks.goto(await readInvitation(trains))
   for (const page of [looks, trains]) await expect(banner(page)).toContainText('2 tabs')
 
   await press(looks, 'Lessons')
@@ -71,6 +80,68 @@ test('four people on one server do four things without noticing each other; one 
   await expect(banner(trains)).toContainText('1 tab')
 })
 
+test('only an invitation leads into the room of the server’s owner, or into that of a visitor', async ({
+  browser,
+}) => {
+  const owner = await visit(browser, `${server.localAddress}?simulated=false`)
+  await expectTabs(owner, 1)
+  const stranger = await visit(browser, `${server.address}?room=lobby`)
+  await expectTabs(stranger, 1)
+  await expect(banner(stranger)).not.toContainText('lobby')
+  const invitation = new URL(await readInvitation(stranger))
+  const secondTab = await stranger.context().newPage()
+  await secondTab.goto(server.address)
+  await expectTabs(stranger, 2)
+
+  const guest = await visit(browser, invitation.href.replace(/&secret=.*/, ''))
+  await expectTabs(guest, 1)
+  await guest.goto(server.printedAddress)
+  await expectTabs(owner, 2)
+})
+
+test('a class belongs to the teacher’s browser through a closed tab and restarts, and never to a pupil', async ({
+  browser,
+}) => {
+  const teacher = await visit(browser, server.address)
+  const code = await openClass(teacher)
+  const classAddress = teacher.url()
+  const ada = await visit(browser, classAddress)
+  await giveName(ada, 'Ada')
+  await press(teacher, 'Show a lesson')
+  await teacher.getByRole('menuitem', { name: /What non-IID data does/ }).click()
+  await expect(lessonOf(ada)).toBeVisible()
+  const expectHosts = (names: string[]) =>
+    expect
+      .poll(async () => {
+        const { members } = (await new Tab(ada).state()).room
+        return members.filter(({ host }) => host).map(({ name }) => name)
+      })
+      .toEqual(names)
+
+  await teacher.close({ runBeforeUnload: true })
+  await expectTabs(ada, 1)
+  await expectHosts([])
+  const newTab = await teacher.context().newPage()
+  await newTab.goto(classAddress)
+  await expectHosts(['Teacher'])
+  await expect(lessonOf(newTab), 'the teacher is where the class is').toBeVisible()
+
+  // The teacher's browser and the server both start anew, and the pupil is back first.
+  const storageState = await teacher.context().storageState()
+  await teacher.context().close()
+  await server.restart()
+  await ada.reload()
+  await expectTabs(ada, 1)
+  await expectHosts([])
+  await expect(new Tab(ada).start(quickRun, { simulated: false })).rejects.toThrow('is locked')
+  const restarted = await (await browser.newContext({ storageState })).newPage()
+  await restarted.goto(server.address)
+  await press(restarted, 'Lead a class')
+  await press(restarted, `Back to class “${code}”`)
+  await expectHosts(['Teacher'])
+  await expect(restarted.getByText('One pupil is here')).toBeVisible()
+})
+
 test('pupils get into a class however they type its code, and wait; the code stays in sight, and a wrong one says so', async ({
   browser,
 }) => {
@@ -85,7 +156,7 @@ test('pupils get into a class however they type its code, and wait; the code sta
     `Nobody is in “${mistyped(code)}”. Check the code.`,
   )
   await sendCode(ada, 'the class!')
-  await expect(ada.getByRole('alert')).toContainText('It has six letters')
+  await expect(ada.getByRole('alert')).toContainText('It has ten letters')
   await sendCode(ada, ` ${code.toUpperCase().replaceAll('O', '0').replace(/^(..)/, '$1 ')}`)
   await giveName(ada, 'Ada')
   await expect(ada.getByRole('heading', { name: 'Your teacher will start' })).toBeVisible()

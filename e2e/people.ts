@@ -9,9 +9,22 @@ import { startServer } from '../src/cli/server/server.ts'
 /** Browsers of tests take this name for this computer. */
 export const FAR_HOST = 'lab.test'
 
+/** Starts a server as `--lan` does. After `restart`, it has the same port and secrets. */
 export async function startFarServer() {
-  const server = await startServer({ allow: [FAR_HOST] })
-  return { address: server.getUrlForHost(FAR_HOST), close: server.close }
+  const options = { ownHostNames: [FAR_HOST], roomSecret: 'of-rooms', lobbySecret: 'of-the-lobby' }
+  let server = await startServer(options)
+  const address = server.getUrlForHost(FAR_HOST)
+  return {
+    address,
+    /** The address on the server's own computer. */
+    localAddress: server.url,
+    printedAddress: server.inviteToLobby(address),
+    async restart() {
+      await server.close()
+      server = await startServer({ ...options, port: server.port })
+    },
+    close: () => server.close(),
+  }
 }
 
 /**
@@ -34,6 +47,13 @@ export const press = (page: Page, name: string | RegExp): Promise<void> =>
     .getByRole('button', { name, exact: typeof name === 'string' })
     .first()
     .click()
+
+/** Resolves with the link that a page shows beside the QR code of its room. */
+export async function readInvitation(page: Page): Promise<string> {
+  const add = page.getByRole('region', { name: 'Add a worker' })
+  await add.getByRole('button', { name: 'Phone or laptop' }).click()
+  return (await add.getByRole('link').getAttribute('href')) ?? ''
+}
 
 /** Opens a class from the first screen. Resolves with its code. */
 export async function openClass(teacher: Page): Promise<string> {

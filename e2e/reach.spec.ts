@@ -46,7 +46,7 @@ test('tabs meet over https and wss, and train; a page by plain http says what it
 
     // `lab.test` stands for this computer, but the browser does not treat it as local. So http is
     // not a secure context, as on a phone.
-    const plain = await join(context, `http://lab.test:${server.port}/#room=lobby`, 3)
+    const plain = await join(context, server.inviteToLobby(`http://lab.test:${server.port}/`), 3)
     await plain.page.getByRole('button', { name: 'Details' }).click()
     await plain.page.getByRole('button', { name: 'Why not on the GPU?' }).click()
     await expect(plain.page.getByText(/came by plain http/)).toBeVisible()

@@ -173,12 +173,14 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     for (const { problems } of [tab, second])
       expect(problems.filter((text) => !text.includes('404'))).toEqual([])
     // The PeerServer may be shared with strangers. So every browser has a lobby of its own, which
-    // others only join through its link.
-    const link = page.url()
+    // others only join through its invitation.
+    await context.grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.getByRole('button', { name: 'Copy link' }).click()
+    const link = await page.evaluate(() => navigator.clipboard.readText())
     expect(link).toMatch(/secret=[0-9a-f]{16}/)
     const other = await browser.newContext()
     for (const [address, members] of [
-      [host.url, 1],
+      [page.url(), 1],
       [link, 3],
     ] as const) {
       const stranger = new Tab(await other.newPage())

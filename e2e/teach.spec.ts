@@ -5,7 +5,6 @@ import type { Page, Request } from '@playwright/test'
 import sharp from 'sharp'
 import { toTrainedModel, writeSafetensors } from '../src/cluster/index.ts'
 import { buildModel } from '../src/engine/index.ts'
-import { presenceSchema, VISITORS_PATH } from '../src/p2p/index.ts'
 import { type colors, SIDE, sheet } from './colored-sheets.ts'
 import { expect, type Tab, test } from './lab-fixture.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
@@ -161,13 +160,11 @@ test('a room teaches a model what no tab could have taught it, and no picture le
   await expectCard(first)
 
   await expectNoPictureSent(first, second)
-  // Requests carry no pictures either: they ask for files or say that the tab is there, and are too
-  // short for one.
+  // Requests carry no pictures either: they ask for files, and are too short for one.
   const online = asked.filter((request) => /^https?:/.test(request.url()))
   expect(online.length).toBeGreaterThan(10)
   for (const request of online) {
-    if (request.url().endsWith(VISITORS_PATH)) presenceSchema.strict().parse(request.postDataJSON())
-    else expect([request.method(), request.postData()]).toEqual(['GET', null])
+    expect([request.method(), request.postData()]).toEqual(['GET', null])
     expect(request.url().length).toBeLessThan(300)
   }
 })

@@ -14,17 +14,18 @@ export function labServer(): Plugin {
       const {
         createLabApp,
         datasetsFolder,
-        loadOrCreateRoomSecret,
+        loadOrCreateSecrets,
       }: typeof import('../../src/cli/server/index.ts') = await tsImport(
         '../../src/cli/server/index.ts',
         import.meta.url,
       )
-      const secret = await loadOrCreateRoomSecret()
+      const { roomSecret, lobbySecret } = await loadOrCreateSecrets()
       const allow = Array.isArray(config.server.allowedHosts) ? config.server.allowedHosts : []
       const lab = createLabApp(httpServer as Server, {
         datasets: datasetsFolder,
         built: null,
-        settings: () => ({ secret }),
+        settings: () => ({ secret: roomSecret }),
+        lobbySecret,
         allow,
         offersBackbone: true,
       })

@@ -5,12 +5,7 @@
 
 import { type RoomExtra, Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
 import type { ClientProgress, Insight } from '../engine/index.ts'
-import {
-  ANNOUNCE_EVERY_MS,
-  createPeerjsSignaling,
-  postPresence,
-  type TabStorage,
-} from '../p2p/index.ts'
+import { createPeerjsSignaling, type TabStorage } from '../p2p/index.ts'
 import type { RoomAddress } from './room-link.ts'
 
 /**
@@ -41,11 +36,8 @@ export class HeadlessWorker {
   /** The models of the last evaluation, if this worker keeps them. */
   models: Extract<Insight, { type: 'models' }> | null = null
   private hostSinceMs: number | null = null
-  private lastAnnouncementAtMs = Number.NEGATIVE_INFINITY
-  private readonly invitation: RoomAddress
 
   constructor({ invitation, name, storage, maxDialing, extras, post }: HeadlessWorkerOptions) {
-    this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
     // Only browsers limit how many WebRTC connections a page can open in its life.
     const peerjs = createPeerjsSignaling(server, iceServers)
@@ -71,7 +63,6 @@ export class HeadlessWorker {
         return
       case 'tick':
         this.handHostRoleToPage()
-        this.announcePresence()
         break
       case 'ready':
         this.progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
@@ -91,28 +82,12 @@ export class HeadlessWorker {
   }
 
   /**
-   * Tells the server that workers wait in this room. A link that names no room leads to a default
-   * room, and the server can then suggest this one to people who open the lab on other computers.
-   */
-  private announcePresence(): void {
-    const { presenceUrl, room } = this.invitation
-    if (!presenceUrl || performance.now() - this.lastAnnouncementAtMs < ANNOUNCE_EVERY_MS) return
-    this.lastAnnouncementAtMs = performance.now()
-    void postPresence(presenceUrl, {
-      tab: this.tab.room.selfId,
-      browser: null,
-      room,
-      doing: 'waiting',
-    })
-  }
-
-  /**
    * Hands the role of host to a page, because only people at a screen can lock the room and remove
    * tabs.
    */
   private handHostRoleToPage(): void {
     const { room, coordinator } = this.tab
-    if (!room.isHost) {
+    if (!room.isHost || room.getState().isInterimHost) {
       this.hostSinceMs = null
       return
     }

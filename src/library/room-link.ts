@@ -20,11 +20,6 @@ export interface RoomAddress {
   server: SignalingServer
   iceServers: RTCIceServer[]
   datasetsUrl: string
-  /**
-   * The lab's URL, if its server is to be told of this room so that it can suggest it to other
-   * visitors.
-   */
-  presenceUrl?: string
 }
 
 export const EXPECTED_ROOM_LINK = 'expected a link from “Copy link” in the dashboard'
@@ -43,29 +38,32 @@ export function parseRoomLink(link: URL, labSettings: LabSettings, field: string
     problems: connectionProblems,
   } = resolveConnection(link, labSettings)
   const problems: ConfigIssue[] = [...connectionProblems]
-  const { room, secret } = readRoomFromFragment(new URLSearchParams(link.hash.slice(1)), problems)
+  const { room, secret: linkSecret } = readRoomFromFragment(
+    new URLSearchParams(link.hash.slice(1)),
+    problems,
+  )
   if (problems.length > 0)
     throw new ConfigError(
       problems.map((problem) =>
         problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` },
       ),
     )
-  // On a public signaling server, each browser has its own default room, whose name is only in the
-  // link.
-  if (!hasOwnSignaling && room === DEFAULT_ROOM && secret === '')
+  // The lobby's secret is in its invitations. Only the server's own computer gets it without one.
+  const serverSecret = room === DEFAULT_ROOM ? labSettings.lobbySecret : labSettings.secret
+  const secret = linkSecret || (hasOwnSignaling && serverSecret) || ''
+  if (room === DEFAULT_ROOM && secret === '')
     throw new ConfigError([
       {
         field,
-        message: `got a link without a room, and strangers use the same signaling server; ${EXPECTED_ROOM_LINK}`,
+        message: `got a link without a room, and each browser at this address has a room of its own; ${EXPECTED_ROOM_LINK}`,
       },
     ])
   return {
     room,
-    secret: secret || (hasOwnSignaling && labSettings.secret) || '',
+    secret,
     server: { ...server, key: 'peerjs' },
     iceServers,
     datasetsUrl: new URL('datasets/', link).href,
-    ...(hasOwnSignaling && secret === '' && room === DEFAULT_ROOM && { presenceUrl: link.href }),
   }
 }
 

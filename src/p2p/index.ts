@@ -23,23 +23,18 @@ export {
   repairLink,
 } from './connection/repair-link.ts'
 export {
-  ANNOUNCE_EVERY_MS,
   isHomeRoom,
   isRoomCode,
-  type Presence,
-  postPresence,
-  presenceSchema,
   roomCodeLetters,
   roomCodeSyllables,
-  type SuggestedRoom,
-  VISITORS_PATH,
-} from './connection/visitors.ts'
+} from './connection/room-codes.ts'
 export { Exchange } from './exchange/exchange.ts'
 export type { ExchangeOptions } from './exchange/exchange-options.ts'
 export { listGatherPartners, listGatherSteps } from './exchange/gather.ts'
 export type { Stall } from './exchange/stall-detector.ts'
 export { createMemoryNetwork, type MemoryNetwork } from './memory/memory-network.ts'
 export type { ClockState, LinkModel, SimulatedClock } from './memory/simulated-time.ts'
+export { ownsClass, reserveClass } from './room/claim.ts'
 export { type IceRoute, UNREACHABLE_REASONS } from './room/connectivity.ts'
 export { MAX_TABS, sanitizeName } from './room/document.ts'
 export type { TabStorage } from './room/identity.ts'

@@ -41,6 +41,7 @@ export const createShownRoom = (tabs: ShownTab[]): ShownRoom => ({
   name: 'lobby',
   secret: '',
   isHome: true,
+  isUnopenedClass: false,
   message: '',
   locked: false,
   latecomers: true,

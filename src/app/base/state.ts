@@ -86,6 +86,8 @@ export interface ShownRoom extends ExtraPlan {
   message: string
   /** whether only the host can change what all tabs see and train */
   locked: boolean
+  /** whether this tab is the first in a class whose teacher has not come */
+  isUnopenedClass: boolean
   /** whether tabs that enter the room during a run join that run */
   latecomers: boolean
   /** the host's position in a lesson that it presents to all tabs */

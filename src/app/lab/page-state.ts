@@ -6,7 +6,6 @@
 import type { Faults } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../library/index.ts'
-import type { SuggestedRoom } from '../../p2p/index.ts'
 import type { PaperId } from '../base/papers.ts'
 import type {
   ConnectivityView,
@@ -87,8 +86,6 @@ export interface PageState {
   coresInUse: number | null
   /** how other tabs and devices can reach this room */
   signaling: SignalingInfo
-  /** other people on this server, whose room this tab could join */
-  suggestedRoom: SuggestedRoom | null
   /** the faults that are injected into this tab's worker */
   faults: Faults
   /** null outside of lessons */

@@ -23,7 +23,9 @@ export function syncClassLesson(
 ): () => void {
   return useLab.subscribe((state, previousState) => {
     const { room, lesson } = state
-    if (isOwnTabHost(room)) publishHostPosition(publishLesson, state, previousState)
+    // A teacher who returns in a new tab first goes to where the class is.
+    const hasBeenHost = isOwnTabHost(room) && isOwnTabHost(previousState.room)
+    if (hasBeenHost) publishHostPosition(publishLesson, state, previousState)
     else if (room.lesson !== previousState.room.lesson && !findProtectedActivity(state))
       followHostPosition(room.lesson, previousState)
     // A lesson that is presented to the whole room trains in the room's tabs instead of simulating

@@ -5,15 +5,14 @@
 
 import { filterValues } from '../../engine/index.ts'
 import { type Draft, fieldByPath } from '../../library/index.ts'
-import { repairLink } from '../../p2p/index.ts'
 import type { LessonPosition } from '../lab/lessons/schema.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import type { RunTabs, ScreenName } from '../lab/page-state.ts'
-import { resolveRoom } from '../lab/room/home.ts'
+import { type RoomAddress, resolveRoom } from '../lab/room/home.ts'
 import { setDraftWorkers } from '../lab/run/check-run.ts'
 import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { type LabState, useLab } from '../lab/store.ts'
-import { parseUrl, separateInvalidFields, type UrlState, writeUrl } from '../lab/url-state.ts'
+import { parseUrl, separateInvalidFields, writeUrl } from '../lab/url-state.ts'
 import { isPaperUrl, setUrlPaper, showLinkedPaper } from './paper-address.ts'
 
 /**
@@ -61,7 +60,7 @@ export function readRunTabs(tabCount: number | null): RunTabs | null {
  * Writes changes of the store to the URL. The browser's Back button undoes the last change of the
  * settings, or leads to the previous screen or lesson step. Returns a function that stops this.
  */
-export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secret'>): () => void {
+export function syncUrlWithStore({ room, secret }: RoomAddress, home: RoomAddress): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined
   let pendingWrite: (() => void) | null = null
   const flushPendingWrite = () => {
@@ -142,8 +141,8 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
     pendingWrite = null
     const address = new URL(location.href)
     const { draft, simulated, tabCount, lesson, ...requestedRoom } = parseUrl(address)
-    const { room: currentRoom, signaling } = useLab.getState()
-    const entryRoom = resolveRoom(repairLink(address), requestedRoom, signaling.serverHost === null)
+    const { room: currentRoom } = useLab.getState()
+    const entryRoom = resolveRoom(requestedRoom, home)
     // Another room needs a reload, which the browser does not do by itself if only the fragment has
     // changed.
     if (entryRoom.room !== currentRoom.name || entryRoom.secret !== currentRoom.secret)
@@ -192,14 +191,13 @@ function joinChangedFieldNames(a: Settings, b: Settings): string {
   return [...paths, ...(a.simulated === b.simulated ? [] : ['simulated'])].join(' ')
 }
 
-/** Adds a room to the page's address, which stays as it is otherwise. */
-export function addRoomToUrl(
-  address: URL,
-  { room, secret }: Pick<UrlState, 'room' | 'secret'>,
-): void {
+/** Replaces the room in the page's address, which stays as it is otherwise. */
+export function setRoomInUrl(address: URL, roomAddress: RoomAddress): void {
   const url = new URL(address)
   const fragment = new URLSearchParams(url.hash.slice(1))
-  fragment.set(secret ? 'secret' : 'room', secret || room)
+  for (const name of ['room', 'secret'] as const)
+    if (roomAddress[name] === '') fragment.delete(name)
+    else fragment.set(name, roomAddress[name])
   url.hash = fragment.toString()
   history.replaceState(history.state, '', url)
 }

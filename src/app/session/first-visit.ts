@@ -71,7 +71,8 @@ export async function showInitialScreen(pageUrl: URL): Promise<void> {
   })
   const fragment = new URLSearchParams(pageUrl.hash.slice(1))
   const isPlainUrl =
-    !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && pageUrl.search === ''
+    !['room', 'secret', 'lesson', 'sweep'].some((name) => fragment.has(name)) &&
+    pageUrl.search === ''
   const restoreFromRuns = (storedRuns: readonly ArchivedRun[]) => {
     const lastShownRun = storedRuns.find(({ id }) => id === lastShownId)
     // A run with user data is not reopened, because its room opens a screen of its own for that.

@@ -7,7 +7,6 @@ import { type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
   createPeerjsSignaling,
   DEFAULT_ROOM,
-  isHomeRoom,
   isRoomOccupied,
   offlineSignaling,
   type Room,
@@ -18,6 +17,7 @@ import {
 import { abortTransactionsOnPageHide } from '../base/database.ts'
 import { isActive } from '../base/state.ts'
 import {
+  browserStorage,
   canStoreData,
   describeStorageError,
   tabStorage,
@@ -36,7 +36,7 @@ import { releaseIntactLock, watchRoomCheckpoints } from '../lab/past-runs/room-c
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { addInsight } from '../lab/predictions/insight-store.ts'
 import { monitorConnections } from '../lab/room/connections.ts'
-import { announcePresence, publishActivity, resolveRoom } from '../lab/room/home.ts'
+import { findHomeRoom, publishActivity, resolveRoom } from '../lab/room/home.ts'
 import { forbidFaultsInLockedRoom } from '../lab/room/lock.ts'
 import { TAB_NAME_STORAGE_KEY } from '../lab/room/room-actions.ts'
 import { hasWebRtc, syncLinksToStore, syncRoomToStore } from '../lab/room/room-on-screen.ts'
@@ -49,8 +49,7 @@ import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
 import { syncClassLesson } from '../lessons/follow-class.ts'
-import { addRoomToUrl, readInvalidFields, readRunTabs, syncUrlWithStore } from './address.ts'
-import { getDeviceSecret } from './device-secret.ts'
+import { readInvalidFields, readRunTabs, setRoomInUrl, syncUrlWithStore } from './address.ts'
 import { logPageEvents } from './event-log.ts'
 import { showInitialScreen } from './first-visit.ts'
 import { syncPageTitle } from './page-title.ts'
@@ -65,14 +64,8 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   const address = repairLink(new URL(location.href))
   // The repaired link replaces the damaged one, so that copies of the URL work.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
-  const {
-    roomIdentity,
-    roomInUrl,
-    isAnnounced: maySuggestRoom,
-    serverSecret,
-    options,
-    iceServers,
-  } = await resolveRoomOptions(address)
+  const { roomIdentity, roomInUrl, home, serverSecret, options, iceServers } =
+    await resolveRoomOptions(address)
   abortTransactionsOnPageHide()
   logPageEvents()
   if (!canStoreData()) addToLog('warning', pageTexts.storageBlocked)
@@ -81,7 +74,7 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   for (const extra of useLab.getState().extras) extra.beforeRoom?.()
   watchInterruptedRuns()
   keepScreenOn()
-  syncUrlWithStore(roomInUrl)
+  syncUrlWithStore(roomInUrl, home)
   switchToCifarWhenReady(address)
   watchDatasets(address)
   await showInitialScreen(address)
@@ -102,7 +95,6 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   publishActivity(tab)
   yieldToSiblingTabs(simulation)
   warmUpOnRequest(trainingThread)
-  if (maySuggestRoom) announcePresence(address, tab)
   syncRoomToStore(tab, roomIdentity)
   syncRunToStore(coordinator, simulation, () => syncLinksToStore(tab))
   syncPageTitle()
@@ -175,13 +167,14 @@ async function resolveRoomOptions(address: URL) {
   const settings = await loadSettings(address)
   const { server, own: isOwnServer, iceServers, problems } = resolveConnection(address, settings)
   const { draft, simulated, tabCount, lesson, ...urlState } = parseUrl(address)
-  const { room: name, secret, isHome } = resolveRoom(address, urlState, isOwnServer)
+  const home = findHomeRoom(isOwnServer, settings.lobbySecret)
+  const { room: name, secret, isHome } = resolveRoom(urlState, home)
   const roomIdentity = { name, secret, isHome }
   // The browser's default room (its home) stays out of the URL, so that sharing the URL does not
   // invite anybody into it. A browser that stores nothing is the exception: it can find its home
   // again only through the URL.
-  const roomInUrl = { room: isHome && isOwnServer && canStoreData() ? '' : name, secret }
-  if (isHome && roomInUrl.room) addRoomToUrl(address, roomInUrl)
+  const roomInUrl = isHome && canStoreData() ? { room: '', secret: '' } : { room: name, secret }
+  if (isHome && urlState.secret !== roomInUrl.secret) setRoomInUrl(address, roomInUrl)
   const signaling = {
     serverHost: isOwnServer ? null : server.host,
     address: settings.address,
@@ -197,7 +190,7 @@ async function resolveRoomOptions(address: URL) {
     settingsNotes: urlState.notes,
   })
   useLab.setState(({ room }) => ({ room: { ...room, ...roomIdentity } }))
-  // The server tells its secret to all of its pages, so links do not need it.
+  // The server tells its secret to all of its pages, so links to named rooms do not need it.
   const serverSecret = (isOwnServer && settings.secret) || ''
   const options = {
     room: name,
@@ -207,11 +200,9 @@ async function resolveRoomOptions(address: URL) {
       ? createPeerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
       : offlineSignaling,
     storage: tabStorage,
-    deviceSecret: getDeviceSecret(),
+    browserStorage,
   }
-  // Whether the server may suggest this room to its other visitors.
-  const maySuggestRoom = hasWebRtc && serverSecret !== '' && secret === '' && isHomeRoom(name)
-  return { roomIdentity, roomInUrl, isAnnounced: maySuggestRoom, serverSecret, options, iceServers }
+  return { roomIdentity, roomInUrl, home, serverSecret, options, iceServers }
 }
 
 /**

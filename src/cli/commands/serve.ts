@@ -5,7 +5,7 @@
 
 import { Command, InvalidArgumentError } from 'commander'
 import { cifarFormats } from '../../engine/index.ts'
-import { ICE_SERVER_SYNTAX, parseIceServer } from '../../p2p/index.ts'
+import { ICE_SERVER_SYNTAX, LOOPBACK_HOST_PATTERN, parseIceServer } from '../../p2p/index.ts'
 import { createNumberParser } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/server.ts'
 import { openBrowser } from '../system/open-browser.ts'
@@ -94,20 +94,19 @@ async function serve(options: ServeOptions): Promise<void> {
   const { formatLanAnnouncement, listLanAddresses, prepareLan, listOwnHostNames } = await import(
     '../lan/index.ts'
   )
-  const { loadOrCreateRoomSecret, startServer } = await import('../server/server.ts')
+  const { loadOrCreateSecrets, startServer } = await import('../server/server.ts')
+  const { mayBeBehindProxy } = await import('../server/settings-route.ts')
   const lanSetup = servesLan ? await prepareLan(host, undefined, undefined, address) : null
   const relay = lanSetup && usesRelay ? await openRelay(lanSetup.addresses, relayPort) : undefined
+  const allowedHosts = address ? [...allow, address] : allow
   const server = await startServer({
     ...portOptions,
     ice,
-    roomSecret: await loadOrCreateRoomSecret(),
+    ...(await loadOrCreateSecrets()),
     relay,
     offersBackbone: options.backbone,
-    allow: [
-      ...allow,
-      ...(lanSetup || host ? listOwnHostNames() : []),
-      ...(address ? [address] : []),
-    ],
+    allow: allowedHosts,
+    ownHostNames: lanSetup || host ? listOwnHostNames() : [],
     ...(lanSetup
       ? {
           host: lanSetup.host,
@@ -120,14 +119,19 @@ async function serve(options: ServeOptions): Promise<void> {
     throw error
   })
   // On this computer http is a secure context too, and browsers do not warn about the certificate.
-  const localUrl =
+  const plainLocalUrl =
     lanSetup && isAllInterfaces(lanSetup.host) ? `http://127.0.0.1:${server.port}/` : server.url
+  // Where the server cannot tell this computer from others, its owner needs the invitation too.
+  const isOwnerRecognized =
+    LOOPBACK_HOST_PATTERN.test(new URL(plainLocalUrl).hostname) && !mayBeBehindProxy(allowedHosts)
+  const localUrl =
+    lanSetup && !isOwnerRecognized ? server.inviteToLobby(plainLocalUrl) : plainLocalUrl
   if (lanSetup) {
     const { addresses, certificate } = lanSetup
     const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.getUrlForHost)
     process.stdout.write(
       formatLanAnnouncement({
-        urls,
+        urls: urls.map(server.inviteToLobby),
         localUrl,
         certificate,
         relayPort: relay?.port,
@@ -143,9 +147,10 @@ async function serve(options: ServeOptions): Promise<void> {
       `  The usual port ${DEFAULT_PORT} is taken. Browsers store runs, models and checkpoints for each port, so those from ${DEFAULT_PORT} are not shown here. They return when that port is free.\n`,
     )
   const plainHttpAddresses = !lanSetup && isAllInterfaces(host) ? listLanAddresses() : []
+  const inviteDevice = (url: string) => (isOwnerRecognized ? server.inviteToLobby(url) : url)
   for (const address of plainHttpAddresses)
     process.stdout.write(
-      `  other devices: ${server.getUrlForHost(address)} (without https they train without WebGPU; --lan serves https)\n`,
+      `  other devices: ${inviteDevice(server.getUrlForHost(address))} (without https they train without WebGPU; --lan serves https)\n`,
     )
   const shutdown = new Promise<void>((resolve) => {
     const close = async () => {

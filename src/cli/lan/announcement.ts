@@ -2,7 +2,7 @@ import { renderUnicodeCompact } from 'uqr'
 import type { Certificate } from './certificate.ts'
 
 interface LanAnnouncement {
-  /** The lab's URLs for other devices, the likeliest first. */
+  /** The invitations to this computer's room for other devices, the likeliest first. */
   urls: readonly string[]
   /** The lab's URL on this computer. */
   localUrl: string
@@ -27,7 +27,7 @@ export function formatLanAnnouncement({
   relayPort,
   hasColors,
 }: LanAnnouncement): string {
-  const { href, host, hostname } = new URL(urls[0])
+  const { href, host, hostname, hash } = new URL(urls[0])
   const otherUrlLines = urls
     .slice(1)
     .map((url) => `  or, by another network of this computer, ${url}\n`)
@@ -41,6 +41,7 @@ before it, let through TCP port ${port} and, for more speed, UDP port ${relayPor
     : 'A device that has accepted it does not ask again'
   return `Tabswarm is at ${href} for other devices (Ctrl-C stops it)
 ${otherUrlLines.join('')}  on this computer: ${localUrl}
+This address and its QR code invite into your room. Without the part from #, a visitor gets a room of their own.
 
 ${renderQrCode(href, hasColors)}
 
@@ -48,7 +49,7 @@ The lab made its certificate itself, so browsers warn. ${repeatedWarningText}:
   Chrome, Edge   Advanced, then Continue (or Proceed) to ${hostname}
   Firefox        Advanced, then Accept the Risk and Continue
   Safari (Mac)   Show Details, then visit this website
-  iPhone, iPad   open http://${host}/ instead: iOS refuses such certificates for signaling; it trains without WebGPU there
+  iPhone, iPad   open http://${host}/${hash} instead: iOS refuses such certificates for signaling; it trains without WebGPU there
 The certificate is valid until ${validUntil.toISOString().slice(0, 10)}; its SHA-256 fingerprint is
   ${fingerprint}
 ${relayText}`

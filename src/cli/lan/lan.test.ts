@@ -101,7 +101,7 @@ it('announces the URL with a QR code, and says how each browser accepts the cert
     validUntil: new Date('2027-01-02T00:00:00Z'),
     isNew: true,
   }
-  const urls = ['https://192.168.1.5:5173/', 'https://172.17.0.1:5173/']
+  const urls = ['https://192.168.1.5:5173/#secret=s', 'https://172.17.0.1:5173/#secret=s']
   const shown = formatLanAnnouncement({
     urls,
     localUrl: 'http://127.0.0.1:5173/',
@@ -113,7 +113,7 @@ it('announces the URL with a QR code, and says how each browser accepts the cert
     'http://127.0.0.1:5173/',
     '▄▄▄▄▄',
     'Firefox',
-    'http://192.168.1.5:5173/',
+    'http://192.168.1.5:5173/#secret=s',
     '2027-01-02',
     'AB:CD',
   ])

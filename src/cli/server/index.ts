@@ -1,3 +1,3 @@
 export { datasetsFolder } from '../system/paths.ts'
 export { createLabApp } from './lab-app.ts'
-export { type LabServer, loadOrCreateRoomSecret, startServer } from './server.ts'
+export { type LabServer, loadOrCreateSecrets, startServer } from './server.ts'

@@ -18,8 +18,7 @@ import { DatasetManager } from './dataset-manager.ts'
 import { buildSecurityHeaders } from './headers.ts'
 import { createManualRoute } from './manual.ts'
 import { mountPeerServer } from './peer-server.ts'
-import { createSettingsRoute } from './settings-route.ts'
-import { createVisitorRoutes } from './visitors.ts'
+import { createSettingsRoute, mayBeBehindProxy } from './settings-route.ts'
 
 export interface LabApp {
   app: Express
@@ -39,8 +38,12 @@ export interface LabAppOptions {
   formerAssets?: string
   /** Returns the settings for the page that sends this request. */
   settings?: (request: IncomingMessage) => LabSettings
-  /** The host names besides localhost: of this lab, and of pages elsewhere that use its signaling. */
+  /** The secret of the lobby, which is the room of all browsers and programs on this computer. */
+  lobbySecret?: string
+  /** The host names of proxies in front of this lab, and of pages elsewhere that use its signaling. */
   allow?: readonly string[]
+  /** The names of this computer in its network, under which other devices reach it directly. */
+  ownHostNames?: readonly string[]
   /**
    * Whether pages are offered the pretrained backbone, which is downloaded on first use. Off by
    * default.
@@ -57,11 +60,14 @@ export function createLabApp(
     built,
     formerAssets = placeFor(FORMER_ASSETS),
     settings = () => ({}),
-    allow: allowedHosts = [],
+    lobbySecret,
+    allow = [],
+    ownHostNames = [],
     offersBackbone,
     routes,
   }: LabAppOptions,
 ): LabApp {
+  const allowedHosts = [...allow, ...ownHostNames]
   const app = express()
   app.disable('x-powered-by')
   const datasetManager = new DatasetManager(datasets, offersBackbone)
@@ -94,9 +100,11 @@ export function createLabApp(
   )
   // This route takes precedence over the file of the same name in the build, which is for static
   // hosts.
-  const settingsRoute = createSettingsRoute(settings)
+  const settingsRoute = createSettingsRoute(
+    settings,
+    mayBeBehindProxy(allow) ? undefined : lobbySecret,
+  )
   app.use(settingsRoute.router)
-  app.use(createVisitorRoutes())
   if (routes) app.use(routes)
   app.use(createDatasetRoutes(datasets, datasetManager))
   // Some programs encode the # of a link, so that browsers would request the room's name as a path.

@@ -286,6 +286,7 @@ describe('https beside http', () => {
       publicHost: '192.0.2.7',
       ice,
       roomSecret: 's',
+      lobbySecret: 'l',
     })
     try {
       const { port } = both
@@ -294,6 +295,7 @@ describe('https beside http', () => {
         ice,
         address: `https://192.0.2.7:${port}/`,
         secret: 's',
+        lobbySecret: 'l',
       }
       expect(JSON.parse(await secureGet('/tabswarm.json', port, certificate.cert))).toEqual(
         settings,
@@ -324,7 +326,7 @@ describe('https beside http', () => {
 it('the secret of rooms is the same after a restart, and replaced if the file is damaged', async () => {
   const file = path.join(folder, 'cache/room-secret')
   const made = await loadOrCreateRoomSecret(file)
-  expect(made).toMatch(/^[0-9a-f]{32}$/)
+  expect(made).toMatch(/^[0-9a-f]{16}$/)
   expect(await loadOrCreateRoomSecret(file)).toBe(made)
   await writeFile(file, '')
   const next = await loadOrCreateRoomSecret(file)

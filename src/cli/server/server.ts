@@ -15,6 +15,7 @@ import {
   commandOnPages,
   datasetsFolder,
   isPackage,
+  lobbySecretFile,
   roomSecretFile,
 } from '../system/paths.ts'
 import type { DatasetManager } from './dataset-manager.ts'
@@ -23,7 +24,10 @@ import { PEER_PATH } from './peer-server.ts'
 import { multiplexProtocols } from './protocol-multiplexer.ts'
 
 export interface ServerOptions
-  extends Pick<LabAppOptions, 'allow' | 'offersBackbone' | 'routes' | 'formerAssets'> {
+  extends Pick<
+    LabAppOptions,
+    'allow' | 'ownHostNames' | 'offersBackbone' | 'routes' | 'formerAssets'
+  > {
   /** The port to listen on; 0 takes any free one. */
   port?: number
   /**
@@ -44,8 +48,10 @@ export interface ServerOptions
   publicHost?: string
   /** The relay for tabs that cannot reach each other directly. It needs `certificate`. */
   relay?: Pick<Relay, 'port' | 'listServers'>
-  /** The secret of rooms whose link contains none. The default is a new one. */
+  /** The secret of named rooms whose link contains none. The default is a new one. */
   roomSecret?: string
+  /** The secret of the lobby, which is this computer's room. The default is a new one. */
+  lobbySecret?: string
 }
 
 export interface LabServer {
@@ -54,6 +60,8 @@ export interface LabServer {
   port: number
   /** Returns the lab's URL with another host name or IP address of this machine. */
   getUrlForHost(host: string): string
+  /** Turns one of the lab's URLs into an invitation to the lobby. */
+  inviteToLobby(url: string): string
   datasetManager: DatasetManager
   /** Ends all connections and the preparation of data sets. */
   close(): Promise<void>
@@ -87,9 +95,11 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     publicHost,
     relay,
     allow,
+    ownHostNames,
     offersBackbone,
     routes,
     roomSecret = createRoomSecret(),
+    lobbySecret = createRoomSecret(),
   } = options
   const server = createServer()
   const multiplexer = certificate ? multiplexProtocols(server, certificate, relay?.port) : null
@@ -112,7 +122,9 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     built: builtPagesPath,
     formerAssets: options.formerAssets,
     settings: getSettings,
+    lobbySecret,
     allow,
+    ownHostNames,
     offersBackbone,
     routes,
   })
@@ -124,6 +136,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
   return {
     url: getUrlForHost(host),
     getUrlForHost,
+    inviteToLobby: (url) => `${url}#secret=${lobbySecret}`,
     port: (listener.address() as AddressInfo).port,
     datasetManager: labApp.datasetManager,
     async close() {
@@ -211,16 +224,22 @@ function formatUrlHost(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }
 
-/** Creates the secret of rooms whose link contains none. Only pages of this lab receive it. */
-const createRoomSecret = (): string => randomBytes(16).toString('hex')
+/** Creates a secret of 64 bits, which is short enough to be typed from an invitation. */
+const createRoomSecret = (): string => randomBytes(8).toString('hex')
 
 /**
- * Reads the room secret from a file. If there is none, creates a secret and stores it. The secret
- * then survives a restart of the lab, so that old and new tabs still find each other.
+ * Returns the server's secrets. They survive a restart of the lab, so that old and new tabs still
+ * find each other, and invitations stay valid.
  */
-export async function loadOrCreateRoomSecret(file = roomSecretFile): Promise<string> {
+export const loadOrCreateSecrets = async () => ({
+  roomSecret: await loadOrCreateRoomSecret(roomSecretFile),
+  lobbySecret: await loadOrCreateRoomSecret(lobbySecretFile),
+})
+
+/** Reads a secret from a file. If there is none, creates a secret and stores it. */
+export async function loadOrCreateRoomSecret(file: string): Promise<string> {
   const storedSecret = await readFile(file, 'utf8').catch(() => '')
-  if (/^[0-9a-f]{32}$/.test(storedSecret)) return storedSecret
+  if (/^[0-9a-f]{16,32}$/.test(storedSecret)) return storedSecret
   const newSecret = createRoomSecret()
   await mkdir(path.dirname(file), { recursive: true })
   await writeFile(file, newSecret, { mode: 0o600 })

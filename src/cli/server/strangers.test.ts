@@ -79,7 +79,7 @@ describe('a web page that a visitor has open elsewhere', () => {
     const { status, body } = await answerTo({ host: `localhost:${lab.port}` })
     expect({ status, settings: JSON.parse(body) }).toEqual({
       status: 200,
-      settings: { secret: expect.stringMatching(/^[0-9a-f]{32}$/) },
+      settings: { secret: expect.stringMatching(/^[0-9a-f]{16}$/) },
     })
     const foreign = await answerTo({ origin: 'https://elsewhere.example' })
     expect(foreign.status).toBe(403)

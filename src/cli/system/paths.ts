@@ -71,6 +71,8 @@ export const emptyDatabaseFolder = path.join(persistentFolder, 'empty-database')
 export const lanCertificateFile = path.join(persistentFolder, 'lan-certificate.pem')
 /** The default secret that admits tabs to a room, for links that contain no secret. */
 export const roomSecretFile = path.join(persistentFolder, 'room-secret')
+/** The secret of the lobby, which is the room of this computer. */
+export const lobbySecretFile = path.join(persistentFolder, 'lobby-secret')
 
 function findUserFolder(): string {
   const isNpmScript = ['lab', 'demo'].includes(process.env.npm_lifecycle_event ?? '')

@@ -19,6 +19,7 @@ beforeAll(async () => {
     certificate,
     ice: ['stun:stun.example:3478'],
     roomSecret: 'of-the-lab',
+    lobbySecret: 'of-the-lobby',
   })
 })
 afterAll(async () => {
@@ -37,6 +38,17 @@ it('gets from the lab what the link leaves out, over http if the certificate is 
     datasetsUrl: `http://127.0.0.1:${lab.port}/datasets/`,
   })
   expect(sentences).toEqual([expect.stringContaining('Continuing over http')])
+})
+
+it('joins the lobby with a plain address only where the lab knows its own computer', async () => {
+  expect(await read(lab.url)).toMatchObject({ room: 'lobby', secret: 'of-the-lobby' })
+  const proxied = await startServer({ allow: ['lab.example'], lobbySecret: 'invited' })
+  try {
+    await expect(read(proxied.url)).rejects.toThrow('got a link without a room')
+    expect(await read(proxied.inviteToLobby(proxied.url))).toMatchObject({ secret: 'invited' })
+  } finally {
+    await proxied.close()
+  }
 })
 
 it('uses the lab’s own STUN server only if there is no other', async () => {

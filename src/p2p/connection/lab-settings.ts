@@ -41,6 +41,10 @@ export function parsePeerServerLocation(text: string): PeerServerLocation | null
 /** Largest length of an error message, because messages quote the file. */
 const MAX_ISSUE_LENGTH = 200
 
+const secretSchema = z
+  .string()
+  .regex(/^[A-Za-z0-9_-]{1,128}$/, 'expected 1 to 128 letters, digits, - and _')
+
 export const labSettingsSchema = z.strictObject({
   /** The PeerServer as host:port/path. Default: the one beside the pages. */
   peer: z
@@ -70,13 +74,15 @@ export const labSettingsSchema = z.strictObject({
     .regex(/^[\w ./-]{1,80}$/, 'expected up to 80 letters, digits, spaces and . / -')
     .optional(),
   /**
-   * The secret of the rooms whose link has no secret of its own, on the PeerServer beside the
+   * The secret of named rooms whose link has no secret of its own, on the PeerServer beside the
    * pages. Then only people who can read this file can enter those rooms.
    */
-  secret: z
-    .string()
-    .regex(/^[A-Za-z0-9_-]{1,128}$/, 'expected 1 to 128 letters, digits, - and _')
-    .optional(),
+  secret: secretSchema.optional(),
+  /**
+   * The secret of the lobby, which is the room of the server's own computer. The lab's server tells
+   * it only to that computer.
+   */
+  lobbySecret: secretSchema.optional(),
 })
 
 /** Content of `tabswarm.json`. */

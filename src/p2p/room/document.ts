@@ -14,7 +14,7 @@ const MAX_PLAUSIBLE_TABS = 1_024
 /** Number of removed tabs that the host remembers. The earliest are forgotten first. */
 const MAX_DISMISSED_TABS = 256
 /**
- * Number of revoked claims (see lock.ts) that the document lists, for tabs that have missed a few
+ * Number of revoked claims (see claim.ts) that the document lists, for tabs that have missed a few
  * changes of host.
  */
 export const MAX_REVOKED_CLAIMS = 8
@@ -53,10 +53,12 @@ const decisionsSchema = z.object({
   /** Tabs that the host has removed. Later hosts do not admit them either. */
   dismissed: z.array(peerIdSchema).max(MAX_DISMISSED_TABS),
   /**
-   * The hash of a secret, with which the host gets its role back after a reload (see lock.ts).
+   * The hash of a secret, with which the host gets its role back after a reload (see claim.ts).
    * Empty until a new host has set its own.
    */
   claim: z.string().regex(/^([0-9a-f]{64})?$/),
+  /** True if the claim is not the host's, so that the host only stands in for an absent one. */
+  standsIn: z.boolean().optional(),
   /** The secrets of the last revoked claims. */
   givenUp: z.array(z.string().length(32)).max(MAX_REVOKED_CLAIMS),
   /** Application data that the host decides, such as the state of the training run. */
@@ -108,6 +110,7 @@ export function createRoomDocument(id: PeerId, tab: RoomTab, plan: unknown): Roo
     locked: false,
     dismissed: [],
     claim: '',
+    standsIn: false,
     givenUp: [],
     plan,
   }

@@ -183,7 +183,7 @@ describe('a host that reloads', () => {
     }
   })
 
-  it('leaves a locked room in which nobody has its rights, unless it stays away', async () => {
+  it('leaves a locked room in which nobody has its rights, however long it stays away', async () => {
     const storage = createTabStorage()
     const [first, second, third] = await together(3, storage)
     first.setLocked(true)
@@ -193,25 +193,21 @@ describe('a host that reloads', () => {
     expectOneRoom([second, third])
     expect(second.getState().isInterimHost).toBe(true)
     expect(() => second.setLocked(false)).toThrow(
-      'Only the tab that has locked the room can lock or unlock the room.',
+      'Only the owner of the room, who is away, can lock or unlock the room.',
     )
     expect(() => second.dismiss(third.selfId)).toThrow(
-      'Only the tab that has locked the room can remove a tab',
+      'Only the owner of the room, who is away, can remove a tab',
     )
     expect(() => second.handOver(third.selfId)).toThrow(
-      'Only the tab that has locked the room can make another tab host',
+      'Only the owner of the room, who is away, can make another tab host',
     )
     const again = world.join({ storage })
     await advanceTime(2_000)
     again.leave()
     await advanceTime(1_000)
     second.leave()
-    await advanceTime(200_000)
+    await advanceTime(400_000)
     expect(third.getState()).toMatchObject({ locked: true, isInterimHost: true })
-    await advanceTime(200_000)
-    expect(third.getState()).toMatchObject({ locked: true, isInterimHost: false })
-    third.setLocked(false)
-    expect(third.getState().locked).toBe(false)
   })
 
   it('gets its role back also if it returns before its loss is noticed', async () => {

@@ -2,12 +2,13 @@
  * What a page does while it is the host of its room: it owns the room's document (document.ts),
  * admits tabs, removes those that are gone, and broadcasts the changes.
  *
- * The document's claim is the hash of a secret with which a host gets its role back after a reload.
- * A host that takes over a locked room is only an interim host until the tab that locked it, the
- * owner, is back (lock.ts).
+ * The document's claim is the hash of a secret with which a host gets its role back (claim.ts). A
+ * host that takes over a locked room or a class is only an interim host, until a tab of the owner's
+ * browser is back (lock.ts).
  */
 
 import type { PeerId } from '../wire/types.ts'
+import type { HostClaim } from './claim.ts'
 import {
   diffDocuments,
   type RoomDocument,
@@ -19,7 +20,6 @@ import {
 } from './document.ts'
 import { derivePeerId, hashSecret } from './identity.ts'
 import type { Links } from './links.ts'
-import { type HostClaim, MAX_OWNER_ABSENCE_S } from './lock.ts'
 import { decideMerge, type FindActiveRun } from './merging.ts'
 import { encodeMessage, type RoomMessage } from './messages.ts'
 import type { PeerSession } from './session.ts'
@@ -75,8 +75,6 @@ export class Host {
   private readonly awaySinceS = new Map<PeerId, number>()
   /** The number of ticks, one per second, since this page became host. */
   private uptimeS = 0
-  /** True if this page has taken over a room that another tab had locked. */
-  private readonly hasInheritedLock: boolean
 
   /**
    * @param document names this page as host
@@ -91,7 +89,6 @@ export class Host {
   ) {
     const { selfId, links, claim } = options
     this.sentDocument = document
-    this.hasInheritedLock = document.locked && document.claim !== '' && !claim.isOwn(document.claim)
     const tabs = { ...document.tabs }
     for (const id of Object.keys(tabs)) {
       const isAway = id !== selfId && !links.has(id)
@@ -100,7 +97,9 @@ export class Host {
     }
     // Another tab's claim stays in the document, so that the other tab can get its role back.
     const mayRenewClaim = document.claim === '' || claim.isOwn(document.claim)
-    this.currentDocument = { ...document, tabs, ...(mayRenewClaim && claim.renew(document)) }
+    this.currentDocument = mayRenewClaim
+      ? claim.renew({ ...document, tabs })
+      : { ...document, tabs, standsIn: true }
     // The document must be the first message of a host.
     this.sendChanges()
   }
@@ -109,12 +108,14 @@ export class Host {
     return this.currentDocument
   }
 
-  /**
-   * True while this page only keeps a locked room going, until its owner is back. With full rights,
-   * whoever is next in line could change everything while the owner's page reloads.
-   */
+  /** True while this page only keeps a locked room or a class going, until its owner is back. */
   get isInterim(): boolean {
-    return this.hasInheritedLock && this.uptimeS < MAX_OWNER_ABSENCE_S
+    return !this.isOwner && this.options.claim.hasOwner(this.currentDocument)
+  }
+
+  /** True if this page leads a locked room or a class for its own browser. */
+  get isOwner(): boolean {
+    return !this.currentDocument.standsIn && this.options.claim.hasOwner(this.currentDocument)
   }
 
   /** Number of tabs to which this page has a channel, including itself. */
@@ -133,16 +134,20 @@ export class Host {
     this.hasEnded = true
   }
 
+  /** Locks or unlocks the room. A locked room belongs to this page's browser. */
+  setLocked(locked: boolean): void {
+    this.changeDocument(this.options.claim.renew({ ...this.currentDocument, locked }))
+  }
+
   /**
    * Makes another tab host, with this host's last message. Unless `grantsOwnership` is true, the
-   * claim stays as it is, so that in a locked room the new host is only an interim host.
+   * claim stays as it is, so that a new host without its secret only stands in.
    */
   handOver(newHostId: PeerId, { grantsOwnership = !this.isInterim } = {}): void {
-    const document = this.currentDocument
-    this.currentDocument = {
-      ...withHost(document, newHostId),
-      ...(grantsOwnership && this.options.claim.revoke(document)),
-    }
+    const { claim } = this.options
+    const document = withHost(this.currentDocument, newHostId)
+    this.currentDocument = grantsOwnership ? claim.giveUp(document) : document
+    claim.stepDown()
     this.sendChanges({ sendsWholeDocument: true })
     this.options.onHandOver(this.currentDocument)
   }
@@ -211,7 +216,7 @@ export class Host {
       called: formerName,
       lockedBy,
     } = request
-    const { selfId, maxTabs, onMergeInto, claim: ownClaim } = this.options
+    const { selfId, maxTabs, onMergeInto } = this.options
     const { peer } = session
     const document = this.currentDocument
     if (document.dismissed.includes(peer))
@@ -244,11 +249,9 @@ export class Host {
     const { tabs } = this.currentDocument
     if (formerId !== null && tabs[formerId] && tab.name === '')
       this.reloadedTabs.set(formerId, { id: peer, name: tabs[peer].name })
-    // A tab that was host before its reload gets the role back. A duplicate of the host's own tab
-    // has the secret too, and must not get it.
-    const knowsSecret = claimSecret !== null && hashSecret(claimSecret) === document.claim
-    if (knowsSecret && !ownClaim.isOwn(document.claim))
-      this.handOver(peer, { grantsOwnership: true })
+    // The claim stays until the returning host has renewed it, because that page may end first.
+    if (claimSecret !== null && hashSecret(claimSecret) === document.claim)
+      this.handOver(peer, { grantsOwnership: false })
   }
 
   /**
@@ -305,7 +308,6 @@ export class Host {
   /** Must be called every second. */
   tick(): void {
     this.uptimeS++
-    if (this.hasInheritedLock && this.uptimeS === MAX_OWNER_ABSENCE_S) this.options.onChange()
     for (const [id, sinceS] of this.awaySinceS)
       if (this.uptimeS - sinceS >= RECONNECT_TIMEOUT_S)
         this.removeTab(id, `${this.currentDocument.tabs[id].name} is gone: its connection is lost.`)

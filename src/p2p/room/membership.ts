@@ -4,11 +4,12 @@
  *
  * The room's document is its replicated state (document.ts). The rendezvous id is the well-known id
  * that the host holds on the signaling server (rendezvous.ts). While the owner of a locked room
- * reloads, another tab is interim host (lock.ts), from which the owner can recall its tabs
+ * is away, another tab is interim host (lock.ts), from which the owner can recall its tabs
  * (recall.ts).
  */
 
 import type { PeerId } from '../wire/types.ts'
+import { type HostClaim, VACANT_CLAIM } from './claim.ts'
 import {
   applyDocumentDiff,
   createRoomDocument,
@@ -22,7 +23,7 @@ import {
 import { DISMISSED_MESSAGE, Host } from './host.ts'
 import { LeaderElection } from './leader-election.ts'
 import type { Links } from './links.ts'
-import { type HostClaim, LockGuard } from './lock.ts'
+import { LockGuard } from './lock.ts'
 import type { FindActiveRun } from './merging.ts'
 import type { RoomMessage } from './messages.ts'
 import { RecallPass, type TabRecaller } from './recall.ts'
@@ -87,6 +88,8 @@ export class Membership {
   private documentCopy: RoomDocument
   /** The channel over which this page last asked to become a member. */
   private joinSession: PeerSession | undefined
+  /** The secret with which this page asked for the role of host in that request. */
+  private revealedSecret: string | null = null
 
   constructor(private readonly options: MembershipOptions) {
     const { selfId, formerSecret, tab, signaling, rendezvousId, links } = options
@@ -133,9 +136,14 @@ export class Membership {
       : [host]
   }
 
+  /** Whether the room's host, which may be another tab, is only an interim host. */
+  get isOwnerAway(): boolean {
+    return this.document.standsIn === true && this.options.claim.hasOwner(this.document)
+  }
+
   /** The document, if this page is the owner of a locked room; otherwise null. */
   private get ownedDocument(): RoomDocument | null {
-    return this.host && !this.host.isInterim && this.document.locked ? this.document : null
+    return this.host?.isOwner && this.document.locked ? this.document : null
   }
 
   /**
@@ -150,22 +158,25 @@ export class Membership {
   tick(): void {
     const { links, signaling, recall, errors, onChange } = this.options
     this.rendezvous.tick()
-    this.lockGuard.tick((id) => links.has(id))
-    this.recallPass.tick(this.document.host)
     recall.tick(this.ownedDocument)
     links.dialMissing(recall.tabsToRecall)
     for (const id of this.election.tick()) links.ban(id, 'it has tried to speak for the host')
     if (this.phase !== 'joined') return
     links.closeNonMembers((id) => this.document.tabs[id] !== undefined)
     if (!signaling.isNearConnectionLimit && errors.delete('connectionLimit')) onChange()
-    if (!this.host) return this.advanceElection()
+    if (!this.host) {
+      // Another tab of this browser may have stored the secret after the document had arrived.
+      if (this.hasClaimToReveal) this.sendJoinRequest(links.get(this.document.host))
+      return this.advanceElection()
+    }
     this.host.tick()
     if (signaling.isNearConnectionLimit) this.resignAtConnectionLimit(this.host)
   }
 
   /**
    * Hands the role of host to another tab when this page is about to run out of connections,
-   * because a host needs one for every newcomer.
+   * because a host needs one for every newcomer. An owner keeps the role, since its rights would go
+   * with it.
    */
   private resignAtConnectionLimit(host: Host): void {
     const { links, errors, onChange } = this.options
@@ -174,7 +185,7 @@ export class Membership {
       'This tab has nearly as many connections in memory as browsers allow: reload it when it suits you.',
     )
     const successorId = Object.keys(this.document.tabs).find((id) => links.has(id))
-    if (successorId) host.handOver(successorId)
+    if (successorId && !host.isOwner) host.handOver(successorId)
     else onChange()
   }
 
@@ -192,13 +203,12 @@ export class Membership {
    * Founds the room if this page is still joining: the rendezvous id was free, so nobody is there.
    */
   private onRendezvousHeld(): void {
-    const { selfId, formerName, errors, onChange } = this.options
+    const { selfId, formerName, claim, errors, onChange } = this.options
     errors.delete('join')
-    if (this.phase === 'joining')
-      this.becomeHost(
-        createRoomDocument(selfId, { ...this.ownTab, name: this.ownTab.name || formerName }, null),
-      )
-    else onChange()
+    if (this.phase !== 'joining') return onChange()
+    const ownTab = { ...this.ownTab, name: this.ownTab.name || formerName }
+    const document = createRoomDocument(selfId, ownTab, null)
+    this.becomeHost(claim.isClass ? { ...document, locked: true, claim: VACANT_CLAIM } : document)
   }
 
   /** Reports why this tab cannot join, unless it has joined in another way in the meantime. */
@@ -209,19 +219,26 @@ export class Membership {
     onChange()
   }
 
+  /** Whether this page may take the role of host, and has not asked for it yet. */
+  private get hasClaimToReveal(): boolean {
+    const secret = this.options.claim.findSecretToReveal(this.document)
+    return secret !== null && secret !== this.revealedSecret
+  }
+
   /** Asks the tab at the other end to admit this page. The fields are explained in messages.ts. */
   private sendJoinRequest(session: PeerSession | undefined): void {
     this.joinSession = session
     if (!session) return
     this.election.exemptFromSuspicion.add(session.peer)
     const { term, claim, locked } = this.document
+    this.revealedSecret = this.host ? null : this.options.claim.findSecretToReveal(this.document)
     session.send({
       type: 'join',
       tab: this.ownTab,
       report: this.report,
       term,
       tabs: this.host?.connectedTabCount ?? 1,
-      claim: this.host ? null : this.options.claim.revealSecret(claim),
+      claim: this.revealedSecret,
       former: this.formerSecret,
       called: this.options.formerName,
       lockedBy: this.host && locked ? claim : undefined,
@@ -277,7 +294,7 @@ export class Membership {
 
   /** Adopts a document that a host has sent, or with which this page has handed over its role. */
   private adoptDocument(receivedDocument: RoomDocument, senderId: PeerId): void {
-    const { selfId, links, claim, errors, onChange } = this.options
+    const { selfId, links, errors, onChange } = this.options
     if (!receivedDocument.tabs[selfId])
       return this.rejoin('The host has dropped this tab from the room. Joining again.')
     const document = this.lockGuard.enforce(receivedDocument, senderId)
@@ -292,15 +309,14 @@ export class Membership {
     this.setState('joined', document)
     this.rendezvous.release()
     const hostSession = links.get(document.host)
-    // A page that has just learned of another host must join there. A page that was host before its
-    // reload must claim the role.
-    if (this.joinSession !== hostSession || claim.canReveal(document.claim))
-      this.sendJoinRequest(hostSession)
+    // A page that has just learned of another host must join there.
+    if (this.joinSession !== hostSession || this.hasClaimToReveal) this.sendJoinRequest(hostSession)
     onChange()
   }
 
   private becomeHost(inheritedDocument: RoomDocument): void {
-    const { selfId, links, claim, maxTabs, onChange, onTabLost } = this.options
+    const { selfId, links, claim, recall, maxTabs, onChange, onTabLost } = this.options
+    recall.adoptStoredSecret()
     // This page's latest changes to its own entry may not have reached the former host.
     const document = withTab(inheritedDocument, selfId, this.ownTab)
     const { followerReports, unreachableIds } = this.election
@@ -316,7 +332,7 @@ export class Membership {
         maxTabs,
         onChange,
         onTabLost,
-        derivePass: (id) => this.options.recall.derivePass(id),
+        derivePass: (id) => recall.derivePass(id),
         onHandOver: (document) => this.adoptDocument(document, selfId),
         findActiveRun: (plan) => this.findActiveRun(plan),
         onMergeInto: (host) => this.mergeInto(host),

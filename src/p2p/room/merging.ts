@@ -5,8 +5,8 @@
  * holder of that id, which decides here whether its room prevails or gives way.
  */
 
+import { isClaimRevoked, VACANT_CLAIM } from './claim.ts'
 import type { RoomDocument } from './document.ts'
-import { isClaimRevoked } from './lock.ts'
 
 /**
  * A room that was founded by mistake meets the original room within this time. An older one is no
@@ -37,7 +37,7 @@ interface VisitingRoom {
   tabs: number
   /**
    * If the room is locked, the claim of the tab that locked it: the hash of a secret, with which
-   * that tab gets the host's role back after a reload (see lock.ts).
+   * that tab gets the host's role back after a reload (see claim.ts).
    */
   lockedBy?: string
 }
@@ -52,6 +52,9 @@ export function decideMerge(
 ): 'prevail' | 'give way' | 'stay apart' {
   const hasOtherRun = visitingRoom.run !== undefined && visitingRoom.run !== ownRoom.runId
   if (ownRoom.runId === undefined) {
+    // A class whose teacher has not come gives way to the one that the teacher has led.
+    const isVisitorLed = (visitingRoom.lockedBy ?? VACANT_CLAIM) !== VACANT_CLAIM
+    if (ownRoom.document.claim === VACANT_CLAIM && (isVisitorLed || hasOtherRun)) return 'give way'
     // A locked room does not give way, or else any tab could take it over by pretending to have a
     // run.
     if (hasOtherRun && !ownRoom.document.locked) return 'give way'

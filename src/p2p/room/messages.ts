@@ -2,8 +2,8 @@
  * The control messages that tabs exchange about their room, and their JSON encoding. Everything
  * that arrives is validated here first, because anybody may send anything. All keys are wire names.
  *
- * The *document* is the room's shared state, which only the host writes. The tab that has locked a
- * room is its *owner*, and while the owner reloads, another tab is *interim host* (lock.ts).
+ * The *document* is the room's shared state, which only the host writes. The browser that has
+ * locked a room is its *owner*, and while the owner is away, another tab is *interim host* (lock.ts).
  */
 
 import { z } from 'zod'
@@ -54,7 +54,7 @@ const roomMessageSchema = z.discriminatedUnion('type', [
    * - `report`: application data that is meant only for the host.
    * - `term`: the election term of the sender's document.
    * - `tabs`: the number of tabs that the sender brings along, including itself.
-   * - `claim`: the secret with which a reloaded owner gets the role of host back. The document
+   * - `claim`: the secret with which a returning host or owner gets the role back. The document
    *   holds its hash.
    * - `former`: proves which id the tab had before its reload. That id is the hash of this secret.
    * - `called`: the tab's name before its reload, or empty.

@@ -1,10 +1,10 @@
 /*
- * How the *owner* of a locked room (the tab that locked it) gets its tabs back after a reload.
+ * How the *owner* of a locked room (the browser that locked it) gets its tabs back when it returns.
  * Meanwhile another tab was *interim host*, and normally hands the role back when the owner shows
- * it a secret (lock.ts). But it could refuse.
+ * it a secret (claim.ts). But it could refuse.
  *
- * So the owner also gives each tab a secret token of its own, a *pass*, and stores the room. After
- * a reload it *recalls* the tabs that do not come back: it dials them, and proves to each that it
+ * So the owner also gives each tab a secret token of its own, a *pass*, and stores the room. Its
+ * next page *recalls* the tabs that do not come back: it dials them, and proves to each that it
  * knows its pass.
  */
 
@@ -13,10 +13,9 @@ import type { PeerId } from '../wire/types.ts'
 import { documentSchema, type RoomDocument } from './document.ts'
 import { hashSecret, type TabStorage } from './identity.ts'
 import type { Links } from './links.ts'
-import { WAIT_FOR_OWNER_S } from './lock.ts'
 import { randomHex } from './room-key.ts'
 
-/** The period after a reload in which the owner sends recall messages, once a second. */
+/** The period after its start in which the owner's page sends recall messages, once a second. */
 const RECALL_PERIOD_S = { from: 10, to: 120 }
 /**
  * A tab ignores this many recall messages, because an honest interim host hands the room back
@@ -26,23 +25,29 @@ const IGNORED_RECALLS = 15
 
 /**
  * The passes are derived from this secret. Unlike the secrets behind a tab's id and its claim to be
- * host (lock.ts), it is never sent.
+ * host (claim.ts), it is never sent.
  */
 const PAGE_SECRET = randomHex(16)
 
-const storedRoomSchema = z.object({ secret: z.string(), document: documentSchema })
+/** A browser stores only the room that it has led last. */
+const STORAGE_KEY = 'tabswarm-owned'
+
+const storedRoomSchema = z.object({
+  room: z.string(),
+  secret: z.string(),
+  document: documentSchema,
+})
 
 /**
  * Returns the proof of knowing a pass. It includes the caller's id, so no other tab can replay it.
  */
 const computeRecallProof = (pass: string, caller: PeerId) => hashSecret(`${pass} ${caller}`)
 
-/** The owner's side: it stores the locked room, and recalls its tabs after a reload. */
+/** The owner's side: it stores the locked room, and recalls its tabs from its next page. */
 export class TabRecaller {
-  /** The document (replicated state) of the locked room that this tab owned before its reload. */
+  /** The document (replicated state) of the locked room that this browser has led last. */
   readonly formerDocument: RoomDocument | null
-  private readonly storageKey: string
-  private readonly secret: string
+  private secret: string
   /** The tabs of the former room that have not joined this page yet. */
   private readonly missingTabIds: Set<PeerId>
   private storedDocument: RoomDocument | null = null
@@ -51,11 +56,10 @@ export class TabRecaller {
   constructor(
     private readonly selfId: PeerId,
     private readonly links: Links,
-    room: string,
-    private readonly storage?: TabStorage,
+    private readonly room: string,
+    private readonly browserStorage?: TabStorage,
   ) {
-    this.storageKey = `tabswarm-owned ${room}`
-    const storedRoom = parseStoredRoom(storage?.getItem(this.storageKey))
+    const storedRoom = this.readStoredRoom()
     this.secret = storedRoom?.secret ?? hashSecret(`${PAGE_SECRET} ${selfId}`)
     this.formerDocument = storedRoom?.document ?? null
     const formerTabIds = Object.keys(this.formerDocument?.tabs ?? {})
@@ -63,12 +67,13 @@ export class TabRecaller {
   }
 
   /**
-   * The tabs that this page recalls now. A duplicate of the owner's tab has the same storage, but
-   * it is linked to the original, and so recalls nobody.
+   * The tabs that this page recalls now. While another tab of this browser leads the room, this
+   * page is linked to it, and recalls nobody.
    */
   get tabsToRecall(): PeerId[] {
-    if (!this.formerDocument || this.uptimeS < RECALL_PERIOD_S.from) return []
-    return this.links.has(this.formerDocument.host) ? [] : [...this.missingTabIds]
+    if (this.missingTabIds.size === 0 || this.uptimeS < RECALL_PERIOD_S.from) return []
+    const leader = this.readStoredRoom()?.document.host
+    return leader === undefined || this.links.has(leader) ? [] : [...this.missingTabIds]
   }
 
   /** Called when a tab has joined this page as its host. */
@@ -90,28 +95,38 @@ export class TabRecaller {
     this.storeRoom(ownedDocument)
   }
 
-  /** Stores the locked room that this page owns, for the time after a reload. */
+  /** Stores the locked room that this page owns, for this browser's next page. */
   storeRoom(ownedDocument: RoomDocument | null): void {
     if (ownedDocument === this.storedDocument) return
     this.storedDocument = ownedDocument
-    this.storage?.setItem(
-      this.storageKey,
-      ownedDocument ? JSON.stringify({ secret: this.secret, document: ownedDocument }) : '',
-    )
+    const { room, secret, browserStorage } = this
+    if (ownedDocument)
+      browserStorage?.setItem(
+        STORAGE_KEY,
+        JSON.stringify({ room, secret, document: ownedDocument }),
+      )
+    else if (this.readStoredRoom()?.document.host === this.selfId)
+      browserStorage?.setItem(STORAGE_KEY, '')
+  }
+
+  /** Called when this page becomes host. The passes that another tab of its browser gave stay valid. */
+  adoptStoredSecret(): void {
+    this.secret = this.readStoredRoom()?.secret ?? this.secret
   }
 
   derivePass(id: PeerId): string {
     return hashSecret(`${this.secret} ${id}`)
   }
-}
 
-function parseStoredRoom(
-  text: string | null | undefined,
-): z.output<typeof storedRoomSchema> | undefined {
-  try {
-    return storedRoomSchema.parse(JSON.parse(text ?? ''))
-  } catch {
-    return undefined
+  private readStoredRoom(): z.output<typeof storedRoomSchema> | undefined {
+    try {
+      const storedRoom = storedRoomSchema.parse(
+        JSON.parse(this.browserStorage?.getItem(STORAGE_KEY) ?? ''),
+      )
+      return storedRoom.room === this.room ? storedRoom : undefined
+    } catch {
+      return undefined
+    }
   }
 }
 
@@ -119,12 +134,7 @@ function parseStoredRoom(
  * The side of every other tab: it keeps the owner's pass, and checks recall messages against it.
  */
 export class RecallPass {
-  private ownerPass: {
-    pass: string
-    owner: PeerId
-    ownerAbsentS: number
-    recallCount: number
-  } | null = null
+  private ownerPass: { pass: string; owner: PeerId; recallCount: number } | null = null
   private offeredPass: { pass: string; host: PeerId } | null = null
 
   /**
@@ -139,15 +149,13 @@ export class RecallPass {
    * Accepts the offered pass if its host has locked the room. Drops a pass when its owner unlocks
    * the room or hands it over. Until then, no interim host can replace it.
    */
-  onDocument({ locked, host }: RoomDocument, senderId: PeerId): void {
+  onDocument({ locked, host, claim, standsIn }: RoomDocument, senderId: PeerId): void {
     const { ownerPass, offeredPass } = this
-    if (!locked || host !== senderId) {
-      const isFromOwner = senderId === ownerPass?.owner
-      if (isFromOwner) this.ownerPass = null
-      return
-    }
+    const isGivenUp = !locked || claim === ''
+    if (isGivenUp && senderId === ownerPass?.owner) this.ownerPass = null
+    if (isGivenUp || standsIn || host !== senderId) return
     if (offeredPass?.host === senderId && (!ownerPass || ownerPass.pass === offeredPass.pass))
-      this.ownerPass = { pass: offeredPass.pass, owner: senderId, ownerAbsentS: 0, recallCount: 0 }
+      this.ownerPass = { pass: offeredPass.pass, owner: senderId, recallCount: 0 }
   }
 
   /**
@@ -163,17 +171,9 @@ export class RecallPass {
       proof !== computeRecallProof(ownerPass.pass, caller)
     )
       return false
-    ownerPass.ownerAbsentS = 0
     ownerPass.recallCount++
     if (ownerPass.recallCount <= IGNORED_RECALLS) return false
     ownerPass.recallCount = 0
     return true
-  }
-
-  /** Must be called every second. A pass expires just before the interim host gets all rights. */
-  tick(host: PeerId): void {
-    if (!this.ownerPass || host === this.ownerPass.owner) return
-    this.ownerPass.ownerAbsentS++
-    if (this.ownerPass.ownerAbsentS > WAIT_FOR_OWNER_S) this.ownerPass = null
   }
 }

@@ -14,7 +14,7 @@ export interface TabInRoom {
   rank: number
   /** True for this page's own tab. */
   self: boolean
-  /** True for the room's host. */
+  /** True for the room's host, unless that is only an interim host. */
   host: boolean
   /** `connecting` means that the host has lost the channel to this tab and waits for it. */
   link: 'connecting' | 'open'
@@ -40,7 +40,7 @@ export interface RoomState {
   /** True if only the host may start runs. */
   locked: boolean
   /**
-   * True if this page is an interim host: it keeps the room going until the tab that has locked it
+   * True if this page is an interim host: it keeps the room going until the room's owner
    * is back, and has no more rights than the other tabs.
    */
   isInterimHost: boolean
@@ -70,7 +70,7 @@ export function buildRoomState(
       name,
       rank,
       self: id === selfId,
-      host: hasJoined && id === host,
+      host: hasJoined && id === host && !membership.isOwnerAway,
       link: away ? 'connecting' : 'open',
       hidden,
       about,

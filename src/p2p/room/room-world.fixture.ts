@@ -149,7 +149,7 @@ export class Forger {
   }
 }
 
-/** Returns a storage that a tab keeps over reloads. */
+/** Returns a storage that a tab keeps over reloads, or a browser over restarts. */
 export function createTabStorage(): TabStorage {
   const items = new Map<string, string>()
   return {

@@ -15,12 +15,14 @@
  * A tab that closes says goodbye, and the host removes it. A tab that vanishes has a few seconds to
  * come back. When the host itself goes, the tab that has been there longest takes over from its
  * copy of the document, so a training run just goes on. If the host has only reloaded its page, it
- * proves its former identity, and is host again.
+ * proves its former identity, and is host again. A locked room and a class wait for their owner's
+ * browser for any length of time (claim.ts).
  */
 
 import type { DataKind } from '../wire/chunks.ts'
 import { type LinkCounts, zeroLinkCounts } from '../wire/ledger.ts'
 import type { PeerId } from '../wire/types.ts'
+import { HostClaim } from './claim.ts'
 import { SIGNALING_LOST_MESSAGE, type UnreachablePeer } from './connectivity.ts'
 import { Dialer } from './dialer.ts'
 import {
@@ -33,7 +35,7 @@ import {
 import type { Host } from './host.ts'
 import { createIdentity, type TabStorage } from './identity.ts'
 import { DEFAULT_MAX_DIALING, Links } from './links.ts'
-import { HostClaim, type InterimPlanFilter } from './lock.ts'
+import type { InterimPlanFilter } from './lock.ts'
 import { Membership } from './membership.ts'
 import type { FindActiveRun } from './merging.ts'
 import { encodeMessage } from './messages.ts'
@@ -66,6 +68,11 @@ export interface RoomOptions {
    * host again if it was host.
    */
   storage?: TabStorage
+  /**
+   * Storage that all tabs of this browser share, and that survives its restart. With it, any of
+   * them leads a room that this browser owns.
+   */
+  browserStorage?: TabStorage
   /** Leaves the room when aborted. */
   signal?: AbortSignal
   maxTabs?: number
@@ -125,6 +132,7 @@ export class Room {
     name = '',
     signaling,
     storage,
+    browserStorage,
     signal,
     maxTabs = MAX_TABS,
     maxDialing = DEFAULT_MAX_DIALING,
@@ -165,8 +173,8 @@ export class Room {
       signaling,
       rendezvousId,
       links: this.links,
-      claim: new HostClaim(rendezvousId, storage),
-      recall: new TabRecaller(id, this.links, rendezvousId, storage),
+      claim: new HostClaim({ room, rendezvousId, storage, browserStorage }),
+      recall: new TabRecaller(id, this.links, rendezvousId, browserStorage),
       maxTabs,
       errors: this.errors,
       onChange: () => this.publishState(),
@@ -354,7 +362,7 @@ export class Room {
   }
 
   setLocked(locked: boolean): void {
-    this.requireFullHost('lock or unlock the room').changeDocument({ locked })
+    this.requireFullHost('lock or unlock the room').setLocked(locked)
     this.membership.storeLockedRoom()
   }
 
@@ -401,9 +409,7 @@ export class Room {
   private requireFullHost(action: string): Host {
     const host = this.requireHost(action)
     if (host.isInterim)
-      throw new RoomError(
-        `Only the tab that has locked the room can ${action}. It is away for a moment.`,
-      )
+      throw new RoomError(`Only the owner of the room, who is away, can ${action}.`)
     return host
   }
 

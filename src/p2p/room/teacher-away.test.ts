@@ -13,6 +13,7 @@ import { createSlowNetwork } from './signaling.fixture.ts'
 
 let world: RoomWorld
 let storage: TabStorage
+let browserStorage: TabStorage
 beforeEach(() => {
   vi.useFakeTimers()
 })
@@ -31,7 +32,8 @@ const plan = { lesson: 'Momentum' }
 async function pupilsOf(count: number, seed: number): Promise<Room[]> {
   world = new RoomWorld(createSlowNetwork(seed))
   storage = createTabStorage()
-  const teacher = world.join({ storage })
+  browserStorage = createTabStorage()
+  const teacher = world.join({ storage, browserStorage })
   for (let i = 0; i < count; i++) {
     await advanceTime(2_000)
     world.join()
@@ -60,7 +62,7 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
     )
     world.rooms[0].leave()
     await advanceTime(2_000)
-    const again = world.join({ storage })
+    const again = world.join({ storage, browserStorage })
     await advanceTime(20_000)
     clearInterval(talking)
     expect(world.offenses.flat()).toEqual([])
@@ -73,10 +75,10 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
       for (const teacherIsFirst of [true, false]) {
         const pupils = await pupilsOf(count, seed)
         world.close(0)
-        const first = world.join(teacherIsFirst ? { storage } : {})
+        const first = world.join(teacherIsFirst ? { storage, browserStorage } : {})
         await advanceTime(600)
         if (teacherIsFirst) first.setLocked(true)
-        const second = world.join(teacherIsFirst ? {} : { storage })
+        const second = world.join(teacherIsFirst ? {} : { storage, browserStorage })
         await advanceTime(30_000)
         const again = teacherIsFirst ? first : second
         expectOneRoom([...pupils, first, second], again)
@@ -102,7 +104,7 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
     const pupils = await pupilsOf(3, seed)
     world.rooms[0].leave()
     await advanceTime(3_000)
-    const again = world.join({ storage })
+    const again = world.join({ storage, browserStorage })
     await advanceTime(12_000)
     again.setPlan({ lesson: 'Tracking' })
     await advanceTime(1_000)
@@ -148,7 +150,7 @@ describe.each(SEEDS)('a modified page (seed %i)', (seed) => {
     changed.leave()
     await advanceTime(5_000)
     expect(others[0].getState().isInterimHost).toBe(true)
-    const again = world.join({ storage })
+    const again = world.join({ storage, browserStorage })
     await advanceTime(12_000)
     expectOneRoom([...others, again], again)
     expectKept([...others, again])
@@ -182,7 +184,7 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     refusals[how](insideOf(changed).host ?? expect.fail('the next in line stands in'))
     for (const session of Reflect.get(changed, 'links').openSessions)
       session.send({ type: 'document', document: insideOf(changed).document, pass: 'a'.repeat(64) })
-    const again = world.join({ storage })
+    const again = world.join({ browserStorage })
     for (const waitMs of [45_000, 400_000]) {
       await advanceTime(waitMs)
       for (const room of [again, ...others])
@@ -215,7 +217,7 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     const pupils = await pupilsOf(3, seed)
     await advanceTime(2_000)
     const [teacher] = world.rooms
-    const copy = world.join({ storage: { ...storage, setItem: () => {} } })
+    const copy = world.join({ storage: { ...storage, setItem: () => {} }, browserStorage })
     await advanceTime(40_000)
     expectOneRoom([teacher, ...pupils, copy], teacher)
     teacher.handOver(pupils[1].selfId)
@@ -236,21 +238,20 @@ it('an interim host with too many connections passes on no more rights than it h
   expect(first.getState().hostId).toBe(second.selfId)
 })
 
-it('all follow the interim host once the teacher has stayed away for five minutes', async () => {
-  const [first, second] = await pupilsOf(2, 1)
-  world.rooms[0].leave()
-  await advanceTime(301_000)
-  first.setLocked(false)
-  await advanceTime(1_000)
-  expect(second.getState().locked).toBe(false)
+it('a teacher with too many connections keeps the role', async () => {
+  const pupils = await pupilsOf(2, 1)
+  world.pages[0].isNearConnectionLimit = true
+  await advanceTime(3_000)
+  for (const room of pupils) expect(room.getState().hostId).toBe(world.rooms[0].selfId)
 })
 
 it('stores a lock at once, because the page may be reloaded before its next tick', async () => {
   world = new RoomWorld()
   storage = createTabStorage()
-  const teacher = world.join({ storage })
+  browserStorage = createTabStorage()
+  const teacher = world.join({ storage, browserStorage })
   await advanceTime(2_000)
-  const setItem = vi.spyOn(storage, 'setItem')
+  const setItem = vi.spyOn(browserStorage, 'setItem')
   teacher.setLocked(true)
   expect(setItem).toHaveBeenCalledWith(
     expect.stringContaining('tabswarm-owned'),

@@ -4,7 +4,7 @@ import { createShownRoom, createShownTab } from '../../base/state.fixture.ts'
 import { findLesson } from '../lessons/library/index.ts'
 import { useLab } from '../store.ts'
 import { parseUrl } from '../url-state.ts'
-import { findProtectedActivity, generateRoomCode, resolveRoom } from './home.ts'
+import { findHomeRoom, findProtectedActivity, generateRoomCode, resolveRoom } from './home.ts'
 
 const browser = () => {
   const kept = new Map<string, string>()
@@ -14,29 +14,35 @@ const browser = () => {
   }
 }
 
-const open = (link: string, storage = browser(), own = true) =>
-  resolveRoom(new URL(link), parseUrl(new URL(link)), own, storage)
+const open = (link: string, storage = browser(), own = true, lobbySecret?: string) =>
+  resolveRoom(parseUrl(new URL(link)), findHomeRoom(own, lobbySecret, storage))
 
-it('codes of classes have three syllables, and differ', () => {
+it('codes of classes have five syllables, and differ', () => {
   const codes = Array.from({ length: 50 }, () => generateRoomCode('class'))
-  for (const code of codes) expect(code).toMatch(/^([b-df-hj-np-tv-z][aeiou]){3}$/)
+  for (const code of codes) expect(code).toMatch(/^([b-df-hj-np-tv-z][aeiou]){5}$/)
   expect(new Set(codes).size).toBeGreaterThan(45)
 })
 
-it('leads each browser to a room of its own, and everything on the server’s computer to the lobby', () => {
+it('leads each browser to a room of its own, which others enter only with its secret', () => {
   const ada = browser()
   const home = open('https://lab.example/', ada)
-  expect(home).toEqual({ room: expect.stringMatching(/^[a-z]{8}$/), secret: '', isHome: true })
-  expect(open('https://lab.example/?steps=5', ada)).toEqual(home)
-  expect(open(`https://lab.example/#room=${home.room}`, ada)).toEqual(home)
-  expect(open(`https://lab.example/#room=${home.room}`)).toEqual({ ...home, isHome: false })
-  expect(open('https://lab.example/').room).not.toBe(home.room)
-  expect(open('http://127.0.0.1:5173/')).toEqual({ room: 'lobby', secret: '', isHome: true })
-  expect(open('https://lab.example/#room=lobby')).toEqual({
-    room: 'lobby',
-    secret: '',
-    isHome: false,
+  expect(home).toEqual({
+    room: expect.stringMatching(/^[a-z]{8}$/),
+    secret: expect.stringMatching(/^[0-9a-f]{16}$/),
+    isHome: true,
   })
+  for (const rest of ['?steps=5', '?room=lobby', `#room=${home.room}`])
+    expect(open(`https://lab.example/${rest}`, ada)).toEqual(home)
+  const link = `https://lab.example/#room=${home.room}`
+  expect(open(link).secret).toBe('')
+  expect(open(`${link}&secret=${home.secret}`)).toEqual({ ...home, isHome: false })
+  expect(open('https://lab.example/').secret).not.toBe(home.secret)
+})
+
+it('leads every browser to the lobby that the server has told its secret', () => {
+  const lobby = { room: 'lobby', secret: 's', isHome: true }
+  expect(open('http://127.0.0.1:5173/', browser(), true, 's')).toEqual(lobby)
+  expect(open('http://127.0.0.1:5173/', browser(), false, 's').secret).not.toBe('s')
 })
 
 it('gives the lobby of a PeerServer that others use too a secret, the same for all tabs of a browser', () => {
@@ -83,5 +89,5 @@ it('protects a tab with user data or a lesson from the runs of strangers, but no
       room: createShownRoom([createShownTab('a', 0), createShownTab('b', 1)]),
     }),
   ).toBeNull()
-  expect(findProtectedActivity({ ...atWork, room: { ...room, name: 'tedavo' } })).toBeNull()
+  expect(findProtectedActivity({ ...atWork, room: { ...room, name: 'tedavolumi' } })).toBeNull()
 })

@@ -1,32 +1,20 @@
 /*
  * Chooses the *room* of this tab, which is the group of tabs that can train together. Also tells
- * the room and the server what the tab's user is doing.
+ * the room what the tab's user is doing.
  * A browser's *home* is the room that it joins if the URL names none. Each browser has its own
- * home, so its tabs find each other, and other visitors of the site do not disturb them. Others
- * join with a link or a code, or with a click when the server suggests the room. *Extras* are
- * optional features of the page.
+ * home, so its tabs find each other. The home has a secret, so others enter only with an
+ * invitation, which is a link with that secret. *Extras* are optional features of the page.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import type { About, Tab } from '../../../cluster/index.ts'
 import { secretStream } from '../../../engine/index.ts'
-import {
-  ANNOUNCE_EVERY_MS,
-  DEFAULT_ROOM,
-  isHomeRoom,
-  LOOPBACK_HOST_PATTERN,
-  type Presence,
-  postPresence,
-  roomCodeLetters,
-  roomCodeSyllables,
-} from '../../../p2p/index.ts'
-import { isActive, type ShownRoom } from '../../base/state.ts'
+import { DEFAULT_ROOM, isHomeRoom, roomCodeLetters, roomCodeSyllables } from '../../../p2p/index.ts'
+import type { ShownRoom } from '../../base/state.ts'
 import { browserStorage, type SmallStorage } from '../../base/storage.ts'
 import { isShownToRoom } from '../lessons/position.ts'
-import { addToLog, hasExtraBegun, type LabState, listExtraScreens, useLab } from '../store.ts'
+import { type LabState, listExtraScreens, useLab } from '../store.ts'
 import { type UrlState, writeUrl } from '../url-state.ts'
-import { reuseIfEqual } from './room-view.ts'
-import { swarmTexts } from './texts.ts'
 
 const storageKeys = {
   home: 'tabswarm-home',
@@ -34,9 +22,9 @@ const storageKeys = {
   browser: 'tabswarm-browser',
 }
 
-type RoomAddress = Pick<UrlState, 'room' | 'secret'>
+export type RoomAddress = Pick<UrlState, 'room' | 'secret'>
 
-/** Returns a random room name that is easy to say, hear and type, such as “vulito”. */
+/** Returns a random room name that is easy to say, hear and type, such as “vulitoka”. */
 export function generateRoomCode(
   kind: keyof typeof roomCodeSyllables,
   { uniform } = secretStream(),
@@ -60,32 +48,36 @@ function getOrCreate(
 }
 
 /**
- * Returns the room that a URL leads to: the one that it names, or else this browser's home.
+ * Returns this browser's home.
  * @param isOwnServer whether the signaling server is the one that serves these pages
+ * @param lobbySecret is told by the server only to pages on its own computer
  */
-export function resolveRoom(
-  pageUrl: URL,
-  requestedRoom: RoomAddress,
+export function findHomeRoom(
   isOwnServer: boolean,
+  lobbySecret: string | undefined,
   storage: KeyValueStorage = browserStorage,
-): RoomAddress & { isHome: boolean } {
-  const home = findHomeRoom(pageUrl, isOwnServer, storage)
-  const isLobbyExplicit = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(pageUrl.href)
-  const namesNoRoom =
-    requestedRoom.room === DEFAULT_ROOM && requestedRoom.secret === '' && !isLobbyExplicit
-  const { room, secret } = namesNoRoom ? home : requestedRoom
-  return { room, secret, isHome: room === home.room && secret === home.secret }
-}
-
-function findHomeRoom(pageUrl: URL, isOwnServer: boolean, storage: KeyValueStorage): RoomAddress {
-  // On a signaling server that other sites use too, a room code could be guessed. The home is then
-  // the default room (the lobby) with a random secret.
-  if (!isOwnServer) return { room: DEFAULT_ROOM, secret: getOrCreate(storage, storageKeys.secret) }
+): RoomAddress {
   // On the server's own computer, all browsers share the lobby, so that scripts with several
   // browsers form one cluster.
-  if (LOOPBACK_HOST_PATTERN.test(pageUrl.hostname)) return { room: DEFAULT_ROOM, secret: '' }
-  const roomCode = getOrCreate(storage, storageKeys.home, () => generateRoomCode('home'))
-  return { room: roomCode, secret: '' }
+  if (isOwnServer && lobbySecret) return { room: DEFAULT_ROOM, secret: lobbySecret }
+  const room = isOwnServer
+    ? getOrCreate(storage, storageKeys.home, () => generateRoomCode('home'))
+    : DEFAULT_ROOM
+  return { room, secret: getOrCreate(storage, storageKeys.secret) }
+}
+
+/**
+ * Returns the room that a URL leads to. Without a secret, the lobby's name and the home's both
+ * stand for this browser's home.
+ */
+export function resolveRoom(
+  requestedRoom: RoomAddress,
+  home: RoomAddress,
+): RoomAddress & { isHome: boolean } {
+  const meansHome =
+    requestedRoom.secret === '' && [DEFAULT_ROOM, home.room].includes(requestedRoom.room)
+  const { room, secret } = meansHome ? home : requestedRoom
+  return { room, secret, isHome: room === home.room && secret === home.secret }
 }
 
 /**
@@ -154,53 +146,4 @@ export function publishActivity({ coordinator }: Tab): void {
     publishedActivity = activity
     coordinator.updateAbout({ keepsTo: activity })
   })
-}
-
-/** Returns what to tell the server, which uses it to suggest rooms. `front` is the start page. */
-function describePresence(state: LabState): Presence['doing'] {
-  const { screen, room, run, lesson } = state
-  if (screen === 'front' || room.locked || lesson || hasExtraBegun(state) || findActivity(state))
-    return 'wants no company'
-  return isActive(run) ? 'training' : 'waiting'
-}
-
-/**
- * Keeps the server informed of what this tab is doing. The server may answer with a room of other
- * people. The user is invited to join that room only once, when the page opens.
- */
-export function announcePresence(pageUrl: URL, { room }: Tab): void {
-  const browser = getOrCreate(browserStorage, storageKeys.browser)
-  const sendPresence = (presence: Presence['doing']) =>
-    postPresence(pageUrl, {
-      tab: room.selfId,
-      browser,
-      room: useLab.getState().room.name,
-      doing: presence,
-    })
-  const refreshPresence = async () => {
-    const suggestedRoom = await sendPresence(describePresence(useLab.getState()))
-    useLab.setState((state) => ({
-      suggestedRoom: reuseIfEqual(state.suggestedRoom, suggestedRoom),
-    }))
-    return suggestedRoom
-  }
-  const joinSuggestedRoom = async () => {
-    const suggestedRoom = await refreshPresence()
-    if (suggestedRoom) enterRoom(suggestedRoom.room)
-    else addToLog('warning', swarmTexts.suggestedRoom.gone)
-  }
-  void refreshPresence().then((suggestedRoom) => {
-    const state = useLab.getState()
-    if (!suggestedRoom || !state.room.isHome || state.lesson || state.room.tabs.length > 1) return
-    addToLog('info', swarmTexts.suggestedRoom.offer(suggestedRoom), {
-      label: swarmTexts.suggestedRoom.join,
-      onClick: () => void joinSuggestedRoom(),
-    })
-  })
-  setInterval(refreshPresence, ANNOUNCE_EVERY_MS)
-  useLab.subscribe(
-    (state, previousState) =>
-      describePresence(state) !== describePresence(previousState) && void refreshPresence(),
-  )
-  window.addEventListener('pagehide', () => void sendPresence('leaving'))
 }

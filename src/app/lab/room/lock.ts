@@ -11,8 +11,8 @@ import type { LabActions } from '../action-types.ts'
 import { useLab } from '../store.ts'
 
 /**
- * The storage key for the name of the room that this tab has locked, usually a teacher's classroom.
- * If the tab reloads while nobody else is there, the room is created anew and must be locked again.
+ * The storage key for the name of the room that this tab has locked. If the tab reloads while nobody
+ * else is there, the room is created anew and must be locked again.
  */
 export const LOCKED_CLASS_KEY = 'tabswarm-class'
 

@@ -50,9 +50,6 @@ export function buildRoomView(
     return {
       ...about,
       ...tab,
-      // An interim host only stands in while the real host is away, and gets none of the host's
-      // rights.
-      host: tab.host && !(tab.self && room.isInterimHost),
       browser: browser === null ? null : whichBrowser,
       // The tab's user is busy with an activity that other people's runs must not interrupt.
       isOccupied: protectedActivity !== null && !tab.self,
@@ -67,6 +64,8 @@ export function buildRoomView(
     phase: toShownPhase(room),
     message: room.errors.join(' '),
     locked: room.locked,
+    // Only a class can be founded by an interim host.
+    isUnopenedClass: room.isInterimHost && room.formerHostId === null,
     ...hostDecisions,
     tabs,
   }

@@ -4,7 +4,6 @@
  */
 
 import type { RefusedEvent } from '../../../engine/index.ts'
-import type { SuggestedRoom } from '../../../p2p/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const swarmTexts = {
@@ -78,17 +77,6 @@ export const swarmTexts = {
     onlyHostLocks: 'Only the host can lock the room',
     rename: 'Name of this tab',
     leave: 'Leave room',
-  },
-  suggestedRoom: {
-    offer({ people, isTraining }: SuggestedRoom) {
-      if (people === 0) return 'Workers without a browser are waiting here. Join them?'
-      const subject =
-        ['One person is', 'Two people are', 'Three people are'][people - 1] ??
-        `${people} people are`
-      return `${subject} ${isTraining ? 'training ' : ''}here. Join them?`
-    },
-    join: 'Join them',
-    gone: 'They have left, or are doing something else now.',
   },
   add: {
     title: 'Add a worker',

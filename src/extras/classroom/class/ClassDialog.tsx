@@ -8,9 +8,10 @@ import { useDisclosure } from '@mantine/hooks'
 import { KeyRoundIcon, PresentationIcon } from 'lucide-react'
 import { type FormEvent, useState } from 'react'
 import { pageTexts } from '../../../app/api/base.ts'
-import { enterRoom, hasWebRtc, swarmTexts, useActions, useLab } from '../../../app/api/lab.ts'
+import { enterRoom, hasWebRtc, useActions, useLab } from '../../../app/api/lab.ts'
 import { Dialog, StartPageButton } from '../../../app/api/widgets.ts'
 import {
+  findOwnClass,
   isPupilIn,
   isTeacherIn,
   joinClass,
@@ -22,6 +23,7 @@ import { classTexts as texts } from './texts.ts'
 
 /** Offers to open a class as its teacher, or to join one with a code. */
 export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
+  const ownClass = findOwnClass()
   return (
     <Dialog
       opened={opened}
@@ -38,6 +40,11 @@ export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): v
           <Box component="p" className="dim" mt={6} mb={18}>
             {texts.teacherHint}
           </Box>
+          {ownClass && (
+            <Button size="lg" variant="light" fullWidth mb={18} onClick={() => enterRoom(ownClass)}>
+              {texts.returnTo(ownClass)}
+            </Button>
+          )}
           <CodeField label={texts.codeField} />
         </>
       ) : (
@@ -61,7 +68,6 @@ export function LeadClassButton() {
 /** A button that asks for a code: for pupils, and for anybody else who knows the name of a room. */
 export function CodeButton() {
   const [opened, { open, close }] = useDisclosure(false)
-  const suggestedRoom = useLab((state) => state.suggestedRoom)
   return (
     <>
       <Button
@@ -74,14 +80,6 @@ export function CodeButton() {
       </Button>
       <Dialog opened={opened} onClose={close} title={texts.haveCode} centered>
         {hasWebRtc ? <CodeField label={texts.codeOrLink} hasFocus /> : <p>{texts.unreachable}</p>}
-        {suggestedRoom && (
-          <Group justify="space-between" mt={6}>
-            {swarmTexts.suggestedRoom.offer(suggestedRoom)}
-            <Button variant="light" onClick={() => enterRoom(suggestedRoom.room)}>
-              {swarmTexts.suggestedRoom.join}
-            </Button>
-          </Group>
-        )}
       </Dialog>
     </>
   )

@@ -122,6 +122,7 @@ function ClassHeader({ tiles, isAssigning: isAssigningRanks, onAssigningChange }
     <>
       <div>
         {host && <p className="dim">{describeWhoControls(host, isLocked)}</p>}
+        {!host && isLocked && <p className="dim">{classTexts.teacherAway}</p>}
         {ownTile && (
           <p>
             {[

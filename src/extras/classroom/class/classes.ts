@@ -1,11 +1,12 @@
 /*
  * Opens and joins school classes. A *class* is a room of tabs whose name is a short code, and whose
- * host is the teacher. The teacher locks the room, so that only their tab controls runs. The *home
+ * owner is the teacher's browser. It begins locked, so that only the teacher controls runs. The *home
  * room* is the default room of a browser's own tabs.
  */
 
 import { create } from 'zustand'
 import {
+  browserStorage,
   isLockedByOtherTab,
   isOwnTabHost,
   type ShownRoom,
@@ -23,23 +24,37 @@ import {
   useLab,
 } from '../../../app/api/lab.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
-import { isHomeRoom, isRoomCode, readRoomFromFragment, repairLink } from '../../../p2p/index.ts'
+import {
+  isHomeRoom,
+  isRoomCode,
+  ownsClass,
+  readRoomFromFragment,
+  repairLink,
+  reserveClass,
+} from '../../../p2p/index.ts'
 import { classTexts } from './texts.ts'
 
-/**
- * Opens a class in a new room, so that no forgotten tab can be its host. `initializeClass` locks it
- * once it is open.
- */
+/** The storage key for the code of the class that this browser has opened last. */
+const LAST_CLASS_KEY = 'tabswarm-last-class'
+
+/** Opens a class in a new room, which belongs to this browser from the start. */
 export function openClass(): void {
   const code = generateRoomCode('class')
-  tabStorage.setItem(LOCKED_CLASS_KEY, code)
+  reserveClass(code, browserStorage)
+  browserStorage.setItem(LAST_CLASS_KEY, code)
   setCodeHidden(false)
   enterRoom(code)
 }
 
+/** Returns the code of the class that this browser has opened last, unless it has handed it over. */
+export function findOwnClass(): string | null {
+  const code = browserStorage.getItem(LAST_CLASS_KEY) ?? ''
+  return ownsClass(code, browserStorage) ? code : null
+}
+
 /**
  * Enters a class by its code or by a link, which may be part of a pasted message. An empty room is
- * refused, because its name has probably been mistyped.
+ * refused, because its name has probably been mistyped, unless it is this browser's class.
  * @returns an error message; empty if the page is entering the room
  */
 export async function joinClass(
@@ -57,7 +72,8 @@ export async function joinClass(
     return classTexts.noCode
   // Whether a room is occupied can be checked only on this page's own server.
   const isSameServer = !link || link.origin === location.origin
-  if (isSameServer && (await isRoomOccupied(room, secret)) === false)
+  const isOwnClass = ownsClass(room, browserStorage)
+  if (isSameServer && !isOwnClass && (await isRoomOccupied(room, secret)) === false)
     return classTexts.nobodyIn(room)
   if (link) enterLink(link)
   else enterRoom(room)
@@ -70,12 +86,12 @@ export async function joinClass(
  */
 function normalizeCode(input: string): string {
   const code = input.toLowerCase().replace(/[\s-]/g, '').replaceAll('0', 'o')
-  return isRoomCode(code, 'class') || isRoomCode(code, 'home') ? code : input.trim()
+  return isRoomCode(code, 'class') ? code : input.trim()
 }
 
 /**
- * Once the room is open, locks it if this tab has just opened it as a class, and shows the class's
- * waiting room unless something else has begun.
+ * Once the room is open, locks it again if this tab had locked it, and shows the class's waiting
+ * room unless something else has begun.
  */
 export function initializeClass({
   setLocked,
@@ -85,10 +101,9 @@ export function initializeClass({
     if (room.phase !== 'open') return
     unsubscribe()
     const ownTab = room.tabs.find((tab) => tab.self)
-    const isOpeningClass =
+    const isReopening =
       room.name === tabStorage.getItem(LOCKED_CLASS_KEY) && ownTab?.host && room.tabs.length === 1
-    if (isOpeningClass) setLocked(true)
-    if (isOpeningClass && DEFAULT_TAB_NAME_PATTERN.test(ownTab.name)) rename(classTexts.teacherName)
+    if (isReopening) setLocked(true)
     const { run, lesson, screen, draft } = useLab.getState()
     // `room.classes` are the image classes that are being taught, and `draft` is the settings in
     // the form.
@@ -99,13 +114,18 @@ export function initializeClass({
       room.lesson ||
       room.classes.length > 0 ||
       Object.keys(draft).length > 0
-    if (
-      !hasBegun &&
-      (isOpeningClass || isTeacherIn(room) || isPupilIn(room) || isUnopenedClass(room))
-    )
+    if (!hasBegun && (isReopening || isTeacherIn(room) || isPupilIn(room) || isUnopenedClass(room)))
       showScreen('class')
   })
   useLab.subscribe(({ room, screen }, previous) => {
+    const ownName = room.tabs.find((tab) => tab.self)?.name ?? ''
+    const hasBecomeTeacher = isTeacherIn(room) && !isTeacherIn(previous.room)
+    if (
+      hasBecomeTeacher &&
+      isRoomCode(room.name, 'class') &&
+      DEFAULT_TAB_NAME_PATTERN.test(ownName)
+    )
+      rename(classTexts.teacherName)
     // Pupils leave the waiting room if the room is not locked: there is no teacher to wait for.
     if (
       screen === 'class' &&
@@ -128,14 +148,11 @@ export const isTeacherIn = (room: ShownRoom): boolean =>
   (room.locked || (isRoomCode(room.name, 'class') && room.tabs.length > 1))
 
 export const isPupilIn = (room: ShownRoom): boolean =>
-  !isHomeRoom(room.name) && isLockedByOtherTab(room)
+  !isHomeRoom(room.name) && isLockedByOtherTab(room) && !isUnopenedClass(room)
 
 /** Whether a link has led to the code of a class that nobody has opened. */
-export const isUnopenedClass = ({ name, tabs, locked }: ShownRoom): boolean =>
-  isRoomCode(name, 'class') &&
-  tabs.length === 1 &&
-  !locked &&
-  name !== tabStorage.getItem(LOCKED_CLASS_KEY)
+export const isUnopenedClass = (room: ShownRoom): boolean =>
+  room.isUnopenedClass && room.tabs.length === 1
 
 export const showClassView = (): void => useLab.setState({ screen: 'dashboard', view: 'class' })
 

@@ -12,6 +12,7 @@ export const classTexts = {
     'Opens a room of its own with a short code. Only you can change anything there, unless you unlock it.',
   /** name of the teacher's tab, unless it has one */
   teacherName: 'Teacher',
+  returnTo: (code: string) => `Back to class “${code}”`,
   codeField: 'Or join with a code',
   haveCode: 'I have a code',
   codeOrLink: 'Code or link',
@@ -32,7 +33,7 @@ export const classTexts = {
   lookAround: 'Look around meanwhile',
   nobodyIn: (room: string) => `Nobody is in “${room}”. Check the code.`,
   noCode:
-    'This is not the code of a class. It has six letters, such as “vulito”. The link of the class works, too.',
+    'This is not the code of a class. It has ten letters, such as “vulitokame”. The link of the class works, too.',
   unreachable:
     'In this browser, tabs cannot reach each other, so no class can meet here. Use another browser, or allow “WebRTC” in its settings.',
   askName: 'What is your name?',
@@ -44,6 +45,7 @@ export const classTexts = {
     `The teacher is in control: only ${host}, the host, can start, pause and stop runs, assign ranks and remove tabs.`,
   open: (host: string) =>
     `${host} is the host. Only the host can lock the room, assign ranks and remove tabs. Anyone can start, pause and stop runs.`,
+  teacherAway: 'The teacher is away. A run that is under way goes on.',
   host: 'You are the host. Start, Pause, Step and Stop apply to every tab.',
   hostLocked: 'You are the host, and the room is locked: only you can start, pause or stop runs.',
   notInRoom: 'This tab is not in a room, so there is no class to show.',
@@ -83,7 +85,7 @@ export const classTexts = {
   confirmations: {
     makeHost: {
       title: (name: string) => `Make ${name} host?`,
-      text: 'That tab will then lock the room, assign ranks and remove tabs instead of yours. Only its user can make you host again. The current run continues.',
+      text: 'That browser will then lock the room, assign ranks and remove tabs instead of yours. Only its user can make you host again. The current run continues.',
       yes: 'Make host',
       no: 'Stay host',
     },
