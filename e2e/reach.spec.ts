@@ -37,7 +37,7 @@ test('tabs meet over https and wss, and train; a page by plain http says what it
     host,
     certificate,
     publicHost: '192.0.2.7',
-    allow: ['lab.test'],
+    ownHostNames: ['lab.test'],
   })
   try {
     expect(server.url).toMatch(/^https:/)

@@ -41,7 +41,7 @@ export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): v
             {texts.teacherHint}
           </Box>
           {ownClass && (
-            <Button size="lg" variant="light" fullWidth mb={18} onClick={() => enterRoom(ownClass)}>
+            <Button size="md" variant="light" fullWidth mb={18} onClick={() => enterRoom(ownClass)}>
               {texts.returnTo(ownClass)}
             </Button>
           )}

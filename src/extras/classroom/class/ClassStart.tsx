@@ -38,7 +38,7 @@ export function ClassStart() {
       {isTeacher ? <ClassCode /> : <h2>{texts.waitForTeacher}</h2>}
       {isTeacher && <ActivityButtons />}
       <section aria-label={texts.tabs}>
-        <h3 role="status">{texts.pupilCount(room.tabs.length - 1)}</h3>
+        <h3 role="status">{texts.pupilCount(room.tabs.filter(({ host }) => !host).length)}</h3>
         <Group component="ul" justify="center" gap={6} mt={8}>
           {room.tabs.map(({ id, name, self }) => (
             <li key={id} className={self ? 'tag you' : 'tag'} dir="auto">
