@@ -1,6 +1,5 @@
 export {
   connectionParameters,
-  DEFAULT_ROOM,
   readRoomFromFragment,
   resolveConnection,
 } from './connection/connection.ts'
@@ -22,12 +21,6 @@ export {
   removeTrailingPunctuation,
   repairLink,
 } from './connection/repair-link.ts'
-export {
-  isHomeRoom,
-  isRoomCode,
-  roomCodeLetters,
-  roomCodeSyllables,
-} from './connection/room-codes.ts'
 export { Exchange } from './exchange/exchange.ts'
 export type { ExchangeOptions } from './exchange/exchange-options.ts'
 export { listGatherPartners, listGatherSteps } from './exchange/gather.ts'
@@ -43,7 +36,15 @@ export type { Schema } from './room/named-channels.ts'
 export { createPeerjsSignaling } from './room/peerjs.ts'
 export { isRoomOccupied } from './room/rendezvous.ts'
 export { Room, type RoomLink, type RoomOptions } from './room/room.ts'
+export {
+  DEFAULT_ROOM,
+  isHomeRoom,
+  isRoomCode,
+  roomCodeLetters,
+  roomCodeSyllables,
+} from './room/room-codes.ts'
 export { deriveRoomKey } from './room/room-key.ts'
+
 export type { RoomState, TabInRoom } from './room/room-state.ts'
 export {
   type ChannelMeasurement,

@@ -20,6 +20,7 @@ import { logIgnored } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { WorkerEvent } from '../tab/protocol.ts'
+import { getDeviceSecret } from '../terms/devices.ts'
 import { OwnTerms, type TabPlace } from '../terms/own-terms.ts'
 import { RunGuard } from '../terms/run-guard.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
@@ -85,7 +86,7 @@ export class RunCoordinator implements Run {
     private readonly postOrder: (order: WorkerOrder) => void,
     storage?: TabStorage,
     extras: readonly RoomExtraFields[] = [],
-    place: TabPlace = { roomId: '' },
+    place: TabPlace = { roomId: '', deviceSecret: getDeviceSecret() },
   ) {
     this.fields = new RoomFields(extras)
     const sentBytes = new SentBytesByWorker(storage)

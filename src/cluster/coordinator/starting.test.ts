@@ -207,13 +207,13 @@ describe('starting', () => {
     await world.leave(a)
     expect(b.room.isHost).toBe(true)
     await expect(b.coordinator.start(config)).rejects.toThrow(
-      'The room is locked: only whoever locked it, and is away for a moment, can start',
+      'The room is locked: only whoever locked it, and is away, can start',
     )
     expect(() => b.coordinator.changePlan({ latecomers: false })).toThrow(
       'Only the host can decide this',
     )
     const refused = expect(c.coordinator.pause()).rejects.toThrow(
-      'is away for a moment, can start, pause or stop',
+      'is away, can start, pause or stop',
     )
     await world.settle()
     await refused

@@ -26,7 +26,7 @@ import {
 } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/coordinator.ts'
 import type { WorkerOrder } from '../coordinator/worker-machine.ts'
-import type { TabPlace } from '../terms/own-terms.ts'
+import { getDeviceSecret } from '../terms/devices.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import type { RoomExtra } from './room-extra.ts'
 import { listTransferables } from './worker-states.ts'
@@ -63,7 +63,7 @@ export class Tab {
   private getLocalExamples?: (config: RunConfig) => Examples | undefined
 
   constructor(
-    options: RoomOptions & Pick<TabPlace, 'deviceSecret'>,
+    options: RoomOptions,
     private readonly thread: TrainingPort,
     extras: readonly RoomExtra[],
   ) {
@@ -76,7 +76,7 @@ export class Tab {
       extras,
       {
         roomId: deriveRoomKey(options.room, options.secret).rendezvousId,
-        deviceSecret: options.deviceSecret,
+        deviceSecret: getDeviceSecret(options.browserStorage),
       },
     )
     const isOnServerComputer =

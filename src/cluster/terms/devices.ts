@@ -7,7 +7,7 @@ import { hmac } from '@noble/hashes/hmac.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, randomBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
-import type { PeerId } from '../../p2p/index.ts'
+import type { PeerId, TabStorage } from '../../p2p/index.ts'
 
 export const deviceSchema = z.object({
   /** The same for all tabs of a device, within one room. */
@@ -20,8 +20,18 @@ export const deviceSchema = z.object({
 
 export type Device = z.output<typeof deviceSchema>
 
-/** The tabs that one program opens share this secret, unless they are given another. */
-export const PROCESS_SECRET = bytesToHex(randomBytes(16))
+const SECRET_STORAGE_KEY = 'tabswarm-device'
+const PROCESS_SECRET = bytesToHex(randomBytes(16))
+
+/**
+ * Returns the secret of this device, which is never sent.
+ * @param browserStorage shared by the tabs of a browser. Without it, the device is this process.
+ */
+export function getDeviceSecret(browserStorage?: TabStorage): string {
+  const secret = browserStorage?.getItem(SECRET_STORAGE_KEY) ?? PROCESS_SECRET
+  browserStorage?.setItem(SECRET_STORAGE_KEY, secret)
+  return secret
+}
 
 export class Devices {
   /** What this tab publishes. */

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { convertEpsilonToRho, DEFAULT_EPSILON } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import { type About, readAbout } from '../coordinator/plan.ts'
-import { Devices, PROCESS_SECRET } from './devices.ts'
+import { Devices } from './devices.ts'
 import {
   type Breach,
   type ChosenTerms,
@@ -37,8 +37,8 @@ const storedTermsSchema = z.partialRecord(
 export interface TabPlace {
   /** Differs between rooms, also between those with one name and different secrets. */
   roomId: string
-  /** A secret that the tabs of a device share. Default: the same for all tabs of this process. */
-  deviceSecret?: string
+  /** A secret that the tabs of a device share. */
+  deviceSecret: string
 }
 
 type TermsState = Pick<About, 'device' | 'terms' | 'declined'>
@@ -56,7 +56,7 @@ export class OwnTerms {
   ) {
     const findClaim = (tab: PeerId) =>
       readAbout(room.getState().tabs.find(({ id }) => id === tab)?.about).device
-    const { deviceSecret = PROCESS_SECRET, roomId } = place
+    const { deviceSecret, roomId } = place
     this.devices = new Devices(deviceSecret, roomId, room.selfId, findClaim)
     this.stored = storedTermsSchema.parse(JSON.parse(storage?.getItem(STORAGE_KEY) ?? '{}'))
     this.state = this.buildState(null)

@@ -4,6 +4,7 @@
  */
 
 import type { ConfigIssue } from '../../engine/index.ts'
+import { DEFAULT_ROOM } from '../room/room-codes.ts'
 import { ICE_SERVER_SYNTAX, parseIceServer } from './ice.ts'
 import { type LabSettings, PEER_SERVER_SYNTAX, parsePeerServerLocation } from './lab-settings.ts'
 
@@ -100,7 +101,6 @@ function parseBoolean(text: string): boolean | null {
   return text === 'false' ? false : null
 }
 
-export const DEFAULT_ROOM = 'lobby'
 const ROOM_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,39}$/
 const SECRET_PATTERN = /^[A-Za-z0-9_-]{0,128}$/
 

@@ -7,9 +7,9 @@
  * to the whole browser, which is then the room's *owner*, through closed tabs and restarts.
  */
 
-import { isRoomCode } from '../connection/room-codes.ts'
 import { MAX_REVOKED_CLAIMS, type RoomDocument } from './document.ts'
 import { hashSecret, type TabStorage } from './identity.ts'
+import { isRoomCode } from './room-codes.ts'
 import { randomHex } from './room-key.ts'
 
 const VACANT_SECRET = '0'.repeat(32)

@@ -150,12 +150,9 @@ function agreeOnSimulatedLayout(config: RunConfig, targetEpsilon?: number) {
   const { tabTable } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
   if (!tabTable || !choice) throw new RunRefused(tableTexts.noTable)
-  return agreeOnLayoutLocally(
-    getWorkerTables(config.workers) ?? [tabTable],
-    choice,
-    config,
-    { targetEpsilon },
-  )
+  return agreeOnLayoutLocally(getWorkerTables(config.workers) ?? [tabTable], choice, config, {
+    targetEpsilon,
+  })
 }
 
 /**

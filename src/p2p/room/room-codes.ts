@@ -3,7 +3,7 @@
  * default room of its own, its *home*. A *class* is a room that belongs to a teacher's browser.
  */
 
-import { DEFAULT_ROOM } from './connection.ts'
+export const DEFAULT_ROOM = 'lobby'
 
 export const roomCodeLetters = { consonants: 'bdfgklmnprstvz', vowels: 'aeiou' }
 
