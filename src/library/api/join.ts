@@ -320,7 +320,13 @@ class ProgramInRoom implements tabswarm.Room {
         return null
       }, signal)
       const { data } = this
-      const auditNotes = auditOwnData(this.tab, data, trainedModel.layout, libraryOptionNames)
+      // The tab that has started the run has the notes on spellings already.
+      const auditNotes = auditOwnData(
+        this.tab,
+        data,
+        trainedModel.layout,
+        libraryOptionNames,
+      ).filter((note) => !notes.includes(note))
       return {
         ...createPublicModel({ ...trainedModel, given: data?.inputFormat }, this.environment),
         ...describeRunOutcome(config, lastEvaluation, [

@@ -205,10 +205,22 @@ export function buildTypedColumn(
     if (!codeByKey.has(toNameKey(cell))) codeByKey.set(toNameKey(cell), categories.push(cell) - 1)
     return codeByKey.get(toNameKey(cell)) as number
   }
-  return {
-    name,
-    kind,
-    categories,
-    codes: Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : assignCode(String(cell)))),
+  const codes = Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : assignCode(String(cell))))
+  const commonSpellings = findCommonSpellings(cells, codes)
+  const areSpelledCommonly = categories.every((name, code) => name === commonSpellings[code])
+  return { name, kind, categories, codes, ...(!areSpelledCommonly && { commonSpellings }) }
+}
+
+/** Returns the spelling that most cells of each category have. */
+function findCommonSpellings(cells: readonly unknown[], codes: Int32Array): string[] {
+  const spellings: string[] = []
+  const countBySpelling = new Map<string, number>()
+  for (const [row, code] of codes.entries()) {
+    if (code < 0) continue
+    const spelling = String(cells[row])
+    const count = (countBySpelling.get(spelling) ?? 0) + 1
+    countBySpelling.set(spelling, count)
+    if (count > (countBySpelling.get(spellings[code]) ?? 0)) spellings[code] = spelling
   }
+  return spellings
 }

@@ -55,7 +55,13 @@ export type Column = { name: string; isTyped?: boolean } & (
       values: Float64Array
       unit?: string
     }
-  | /** -1: missing */ { kind: 'category'; categories: string[]; codes: Int32Array }
+  | /** -1: missing */ {
+      kind: 'category'
+      categories: string[]
+      codes: Int32Array
+      /** the commonest spelling of each category, if `categories` has other ones */
+      commonSpellings?: string[]
+    }
   | /** unusable, like names, free text and empty columns; its cells are not kept */ {
       kind: 'text'
     }

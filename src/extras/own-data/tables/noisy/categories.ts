@@ -60,7 +60,8 @@ function countRowsByCategory(column: Column | undefined): Map<string, number> {
   const counts = new Map<string, number>()
   const count = (category: string) => counts.set(category, (counts.get(category) ?? 0) + 1)
   if (column?.kind === 'category') {
-    const names = column.categories.map(truncateName)
+    // A rare spelling of a common category would give its row away.
+    const names = (column.commonSpellings ?? column.categories).map(truncateName)
     for (const code of column.codes) if (code >= 0) count(names[code])
   } else if (column?.kind === 'number')
     for (const value of column.values) if (Number.isInteger(value)) count(String(value))

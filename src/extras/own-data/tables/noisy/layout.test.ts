@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { computeMean, parseRunConfig, randomStream, sum } from '../../../../engine/index.ts'
+import { buildTableFromRows } from '../../library/rows.ts'
 import { agreeOnLayoutLocally } from '../../pipeline/table-source.ts'
 import { matchTables } from '../match-tables.ts'
 import { getTableSchema } from '../schema.ts'
@@ -45,6 +46,14 @@ it('says how many rows a class needs if the tables are too small', () => {
   ).toThrow(
     'a class needs about 14 rows in one table, and fewer than two classes of “dear” have so many',
   )
+})
+
+it('names a category as most rows of a program spell it, and not as the first one does', () => {
+  const rows = Array.from({ length: 200 }, (_, i) => ({ x: i % 7, y: i % 2 ? 'no' : 'Yes' }))
+  const table = buildTableFromRows([{ x: 1, y: 'yES' }, ...rows], String, {})
+  expect(agreeOnLayoutLocally([table], { label: 'y' }, config).layout.label).toMatchObject({
+    categories: ['no', 'Yes'],
+  })
 })
 
 it('adds enough noise for the most extreme row, over all columns and steps together', () => {
