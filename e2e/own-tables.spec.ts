@@ -83,7 +83,7 @@ test('three people learn from a table each, of which no row leaves them, and get
     clipboardData.setData('text/plain', text)
     document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }))
   }, String(contents[2]))
-  await expect(part(eve, 'Training').getByText(/^\d+ rows$/)).toHaveCount(3)
+  await expect(part(eve, 'Training').getByText(/^(at least )?\d+ rows$/)).toHaveCount(3)
   await expect(part(eve, 'Columns')).toContainText(
     'Größe is in the table of Tab 2, but not in that of Tab 1 and Tab 3.',
   )

@@ -193,7 +193,7 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
   const [{ page }] = tabs
   await press(page, 'Bring your own table')
   for (const [i, tab] of tabs.entries()) await bring(tab, files[i])
-  await expect(part(page, 'Training').getByText(/^\d+ rows$/)).toHaveCount(3)
+  await expect(part(page, 'Training').getByText(/^(at least )?\d+ rows$/)).toHaveCount(3)
   await page.getByRole('checkbox', { name: 'Differential privacy' }).check()
   await press(page, 'Train together')
   for (const tab of tabs)
@@ -220,7 +220,9 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
     '1',
   ])
   try {
-    await expect(part(page, 'Training').getByText(/^\d+ rows$/)).toHaveCount(4, { timeout: 60_000 })
+    await expect(part(page, 'Training').getByText(/^(at least )?\d+ rows$/)).toHaveCount(4, {
+      timeout: 60_000,
+    })
     await page.getByRole('checkbox', { name: 'Differential privacy' }).uncheck()
     await tabs[0].showsNextRun(() => press(page, 'Train again'))
     await tabs[0].waitForPhase('finished')

@@ -119,7 +119,7 @@ describe('drafts', () => {
   })
 
   it('are the default configuration when empty', () => {
-    expect(checkDraft({})).toEqual({ config: parseRunConfig({}), issues: {} })
+    expect(checkDraft({})).toEqual({ config: parseRunConfig({}), issues: {}, choices: {} })
   })
 
   it('keep the text that was typed, and report the error beside its field', () => {

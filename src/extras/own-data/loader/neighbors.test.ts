@@ -31,11 +31,6 @@ import { encodeTable } from '../tables/encode.ts'
 import { generateFlats } from '../tables/tables.fixture.ts'
 import { openOwnData } from './loader.ts'
 
-vi.mock(import('../../../engine/base/random.ts'), async (importOriginal) => {
-  const random = await importOriginal()
-  return { ...random, secretStream: () => random.randomStream(1, 'noise') }
-})
-
 const withoutGradients: Backend = {
   ...simd,
   runner(model) {
@@ -93,6 +88,9 @@ const withoutTimes = (event: MetricEvent) =>
 
 /** Trains two workers as tabs do, of which the first has `examples`. */
 async function train(config: RunConfig, examples: Examples, otherExamples: Examples) {
+  const secretNoise = vi
+    .spyOn(crypto, 'getRandomValues')
+    .mockImplementation((array) => Object.assign(array, array.map(randomStream(1, 'noise').bits)))
   const members = ['0', '1']
   const network = createMemoryNetwork(members)
   const userExamples = [examples, otherExamples]
@@ -126,6 +124,7 @@ async function train(config: RunConfig, examples: Examples, otherExamples: Examp
     }),
   )
   await Promise.all(workers.map((worker) => worker.run()))
+  secretNoise.mockRestore()
   for (const worker of workers) worker.dispose()
   const sharedEvents = events.flat().flatMap((event) => toSharedEvent(config, event) ?? [])
   const budget = computePrivacyBudget(config, false, sharedEvents)

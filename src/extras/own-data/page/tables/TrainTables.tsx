@@ -92,7 +92,9 @@ export function TrainTables() {
         {tabs.map(({ id, name, outline }) => (
           <Group component="li" key={id || name} justify="space-between" wrap="nowrap">
             <bdi className="cut">{name}</bdi>
-            <span className="number dim">{words.rows(outline.rows)}</span>
+            <span className="number dim">
+              {words.rows(outline.rows, isSimulated || id === actions.tab.room.selfId)}
+            </span>
           </Group>
         ))}
       </ul>

@@ -17,7 +17,7 @@ export const tableTexts = {
   ...entryTexts.table,
   switchFromImages: 'I have a spreadsheet instead',
   private:
-    'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
+    'Your rows never leave this tab. Others see the names of your columns, and without differential privacy also your categories and the sizes of your classes.',
   otherTabAddedTable: (name: string) =>
     `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
   notAnImageModel: 'is the model of a table, and cannot name pictures',
@@ -107,7 +107,8 @@ export const tableTexts = {
       'Invite others with tables like yours, or divide your rows to see what learning together gives.',
     watching: 'Without a table, this tab still gets the model at the end.',
     owners: 'Who has a table',
-    rows: formatRows,
+    /** Other tabs publish only a number that is rounded down. */
+    rows: (count: number, isExact: boolean) => `${isExact ? '' : 'at least '}${formatRows(count)}`,
   },
 
   findings: {

@@ -6,7 +6,7 @@ import {
 } from '../../../../app/base/state.fixture.ts'
 import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
-import { type Tab, toTrainedModel } from '../../../../cluster/index.ts'
+import { defaultTerms, type Tab, toTrainedModel } from '../../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { removeTexts, setTypedText } from './own-texts.ts'
@@ -15,7 +15,7 @@ import { receiveLanguageModel } from './writing-store.ts'
 
 const told = vi.fn()
 const tab = {
-  coordinator: { updateAbout: told },
+  coordinator: { updateAbout: told, terms: { subscribe() {}, get: () => defaultTerms } },
   room: { setReceiver() {}, subscribe() {} },
 } as unknown as Tab
 const share = vi.spyOn(getModelRelay(tab), 'share').mockImplementation(() => {})
