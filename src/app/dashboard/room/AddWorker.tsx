@@ -10,8 +10,7 @@ import { isInitialDraft } from '../../lab/run/first-settings.ts'
 import { findRequiredTabCount } from '../../lab/run/run-tabs.ts'
 import './add-worker.css'
 import { FolderPlusIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
-import { memo, useId, useMemo, useState } from 'react'
-import { encode } from 'uqr'
+import { lazy, memo, Suspense, useId, useState } from 'react'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { createInvitation, type Invitation } from '../../lab/room/invitation.ts'
 import { hasWebRtc } from '../../lab/room/room-on-screen.ts'
@@ -168,29 +167,11 @@ export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
 const scrollIntoView = (element: HTMLElement | null) =>
   element?.scrollIntoView({ block: 'nearest' })
 
-/** Width of the empty border that ISO/IEC 18004 requires, in modules. */
-const QUIET_ZONE_MODULES = 4
+const LoadedQrCode = lazy(() => import('./QrCode.tsx'))
 
-/** Draws a text as a QR code. */
-export function QrCode({ text }: { text: string }) {
-  const { size, path } = useMemo(() => buildQrPath(text), [text])
-  return (
-    <svg
-      className="qr-code"
-      viewBox={`0 0 ${size} ${size}`}
-      shapeRendering="crispEdges"
-      role="img"
-      aria-label={swarmTexts.add.code(text)}
-    >
-      <path d={path} fill="currentColor" />
-    </svg>
-  )
-}
-
-function buildQrPath(text: string): { size: number; path: string } {
-  const { size, data } = encode(text, { border: QUIET_ZONE_MODULES })
-  const squares = data.flatMap((row, y) =>
-    row.flatMap((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : [])),
-  )
-  return { size, path: squares.join('') }
-}
+/** Draws a text as a QR code. The encoder is loaded only by those who invite a device. */
+export const QrCode = ({ text }: { text: string }) => (
+  <Suspense fallback={<div className="qr-code" />}>
+    <LoadedQrCode text={text} />
+  </Suspense>
+)
