@@ -57,3 +57,18 @@ it('the linter refuses handlers that swallow their error', () => {
   )
   expect(refusals).toEqual([1, 2, 3].map((line) => ['src/app/new.ts', `${line}`]))
 })
+
+it('the linter refuses commands that write a file directly', () => {
+  const checked = ['src/cli/commands/new.ts', 'src/extras/models/commands/new.ts']
+  const refusals = findRefusals(
+    [...checked, 'src/cli/commands/new.test.ts'],
+    [
+      "writeFile(x, '')",
+      "fs.writeFileSync(x, '')",
+      "writeFile(x, '', { flag: 'wx' })",
+      "writeOutput(x, '')",
+    ],
+    'This can destroy a file',
+  )
+  expect(refusals).toEqual(checked.flatMap((file) => [1, 2].map((line) => [file, `${line}`])))
+})

@@ -1,5 +1,6 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { closeSync, existsSync, openSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { refuseMangledFlags } from './program.ts'
@@ -39,3 +40,19 @@ it('exits at once when its output pipe is closed, as after `2>&1 | head -1`', {
     lab.kill('SIGKILL')
   }
 })
+
+it.runIf(existsSync('/dev/full'))(
+  'fails with one sentence if its output goes to a full disk',
+  () => {
+    const fullDisk = openSync('/dev/full', 'w')
+    const { status, stderr } = spawnSync(process.execPath, [labScript, 'completion', 'bash'], {
+      stdio: ['ignore', fullDisk, 'pipe'],
+      encoding: 'utf8',
+    })
+    closeSync(fullDisk)
+    expect(stderr).toMatch(
+      /lab: the standard output cannot be written, because the disk is full.*\n$/,
+    )
+    expect(status).toBe(1)
+  },
+)

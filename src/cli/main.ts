@@ -18,21 +18,14 @@ import {
   userFolder,
 } from './system/paths.ts'
 import { installWebGpu } from './system/set-up.ts'
+import { watchStandardStreams } from './system/standard-streams.ts'
 import { enableWideSimd } from './system/wide-vectors.ts'
+import { isDiskFull } from './system/write-error.ts'
 
-/** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
-const SIGPIPE_EXIT_CODE = 141
-/** Likewise for SIGINT, which Ctrl-C sends: 128 + 2. */
+/** The exit code that shells report for a process killed by SIGINT, which Ctrl-C sends: 128 + 2. */
 const SIGINT_EXIT_CODE = 130
 
-// A reader such as `| head -1` closes the pipe early, which is no error.
-for (const stream of [process.stdout, process.stderr])
-  stream.on('error', (error: NodeJS.ErrnoException) => {
-    // EIO means that the terminal has hung up. A run may still be writing its last checkpoint.
-    if (error.code === 'EIO') return
-    if (error.code !== 'EPIPE') throw error
-    process.exit(SIGPIPE_EXIT_CODE)
-  })
+watchStandardStreams()
 
 // Relative paths on the command line are relative to where the user is.
 process.chdir(userFolder)
@@ -50,7 +43,8 @@ try {
     // Errors with a `kind` tell the user what to do. Any other error is a bug in the lab, and keeps
     // its stack trace.
     if (!(error instanceof Error)) throw error
-    const text = 'kind' in error ? error.message : explainMissingPackage(error)
+    const text =
+      'kind' in error ? error.message : (explainFullDisk(error) ?? explainMissingPackage(error))
     if (text === null) throw error
     for (const line of truncateLongLines(text).split('\n'))
       process.stderr.write(`${commandName}: ${line}\n`)
@@ -61,6 +55,12 @@ try {
 // The command is over, so threads and connections that are still open must not keep the process
 // alive.
 process.stdout.write('', () => process.exit())
+
+/** A full disk can also stop a download, a lock file or a database; null for any other error. */
+function explainFullDisk(error: NodeJS.ErrnoException): string | null {
+  if (!isDiskFull(error)) return null
+  return `the disk is full (${error.message}). Free some space there, and repeat the command`
+}
 
 /**
  * Says how to install a missing package; null for any other error. Packages are missing after

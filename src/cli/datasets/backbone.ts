@@ -4,12 +4,12 @@
  */
 
 import { createHash } from 'node:crypto'
-import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { renameWithRetries } from '../../../setup/files.mjs'
 import { backbone, getErrorMessage, LabError, packBackbone } from '../../engine/index.ts'
 import { datasetsFolder, downloadsFolder, terminalCommand } from '../system/paths.ts'
 import { createProgressLine } from '../system/progress.ts'
+import { replaceFile } from '../system/replace-file.ts'
 import { applyHuggingFaceMirror, downloadFromBestSource } from './download-files.ts'
 import type { EnsureDatasetOptions } from './prepare-dataset.ts'
 
@@ -63,15 +63,12 @@ async function packAndStore(
   options.onProgress?.({ stage: 'convert', fraction: 0, detail: '' })
   const packedBytes = packBackbone(originalBytes)
   const targetPath = path.join(root, packedFile.path)
-  // The file is renamed once it is complete, so that no other process reads half of it.
-  const temporaryPath = `${targetPath}.${process.pid}`
   await mkdir(path.dirname(targetPath), { recursive: true })
-  await writeFile(
+  await replaceFile(
     path.join(path.dirname(targetPath), 'NOTICE.txt'),
     `${backbone.credit}.\n${backbone.page}\n${backbone.license}\n`,
   )
-  await writeFile(temporaryPath, packedBytes)
-  await renameWithRetries(temporaryPath, targetPath)
+  await replaceFile(targetPath, packedBytes)
   return packedBytes
 }
 

@@ -13,14 +13,13 @@ import {
   openSync,
   readSync,
   truncateSync,
-  writeFileSync,
 } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, rmdir } from 'node:fs/promises'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
-import { errorCode, renameWithRetries } from '../../../setup/files.mjs'
+import { errorCode } from '../../../setup/files.mjs'
 import {
   type Checkpoint,
   type CheckpointSink,
@@ -53,6 +52,8 @@ import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
 import { quoteShellWord, terminalCommand } from '../system/paths.ts'
 import { openRangeReader } from '../system/read-files.ts'
+import { removeTemporaryFiles, replaceFile, replaceFileSync } from '../system/replace-file.ts'
+import { WriteError } from '../system/write-error.ts'
 import type { RunProgress } from './run-progress.ts'
 import type { InterruptedRun } from './types.ts'
 
@@ -151,9 +152,14 @@ class ResultsFolder {
     // A checkpoint in a run's folder stores the length that the metrics file had at that time.
     const checkpointMetricsBytes = resumedRun?.checkpoint.metrics
     this.hasCheckpoint = Boolean(existingFolder)
-    if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
-    else this.createFiles(resumedRun)
-    this.metricsDescriptor = openSync(metricsFile, 'a')
+    try {
+      removeTemporaryFiles(this.path)
+      if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
+      else this.createFiles(resumedRun)
+      this.metricsDescriptor = openSync(metricsFile, 'a')
+    } catch (error) {
+      throw this.toResultsError(error)
+    }
     this.queueSummaryWrite()
     this.summaryTimer = setInterval(() => this.queueSummaryWrite(), SUMMARY_INTERVAL_MS)
   }
@@ -167,9 +173,9 @@ class ResultsFolder {
       ...toStoredConfig(facts.config),
       choices: destination.choices,
     })
-    writeFileSync(path.join(this.path, 'config.json'), configJson, { flush: true })
+    replaceFileSync(path.join(this.path, 'config.json'), configJson)
     for (const [name, content] of Object.entries(destination.files ?? {}))
-      writeFileSync(path.join(this.path, name), content)
+      replaceFileSync(path.join(this.path, name), content)
     const parentModelFile = parseProvenance(facts.config.parent)?.from?.file
     const header = formatJsonLine({
       ...createMetricHeader(facts),
@@ -178,7 +184,7 @@ class ResultsFolder {
     // A file from the dashboard keeps its header, which has more facts, unless the length has
     // changed. Otherwise, a new header is written, and the copy skips the first line.
     let isSkippingHeader = !resumedRun || Boolean(resumedRun.isLonger)
-    writeFileSync(metricsFile, isSkippingHeader ? header : '')
+    replaceFileSync(metricsFile, isSkippingHeader ? header : '')
     for (const chunk of resumedRun ? readCheckpointedMetrics(resumedRun) : []) {
       const start = isSkippingHeader ? chunk.indexOf('\n') + 1 : 0
       isSkippingHeader &&= start === 0
@@ -236,7 +242,7 @@ class ResultsFolder {
       recordMetricsPosition,
     )
     try {
-      await writeFileAtomically(path.join(this.path, CHECKPOINT_FILE), streamCheckpoint(checkpoint))
+      await replaceFile(path.join(this.path, CHECKPOINT_FILE), streamCheckpoint(checkpoint))
       this.hasCheckpoint = true
     } catch (error) {
       if (error !== readError) return this.fail(error)
@@ -267,7 +273,7 @@ class ResultsFolder {
         this.finishedEvents.splice(0).map(formatJsonLine).join(''),
       )
       for (const [name, content] of Object.entries(attachments ?? {}))
-        await writeFileAtomically(path.join(this.path, name), content)
+        await replaceFile(path.join(this.path, name), content)
       await this.writeSummary(summary)
       // A destination without `root` belongs to a sweep. A sweep has tables of its own, and too
       // many runs to keep their last checkpoints.
@@ -303,23 +309,23 @@ class ResultsFolder {
    * succeed. A full disk stops the run at the next metric.
    */
   private onSummaryFailure(error: unknown): void {
-    if (errorCode(error) === 'ENOENT') return this.fail(error)
+    if (errorCode(getSystemError(error)) === 'ENOENT') return this.fail(error)
     if (!this.hasWarnedOfSummary)
       this.warn(
-        `warning: summary.json in ${this.path} could not be updated (${getErrorMessage(error)}); the run goes on`,
+        `warning: summary.json in ${this.path} could not be updated (${getErrorMessage(getSystemError(error))}); the run goes on`,
       )
     this.hasWarnedOfSummary = true
   }
 
   private async writeSummary(summary: RunSummary): Promise<void> {
     await promisify(fdatasync)(this.metricsDescriptor)
-    await writeFileAtomically(path.join(this.path, 'summary.json'), formatJsonFile(summary))
+    await replaceFile(path.join(this.path, 'summary.json'), formatJsonFile(summary))
   }
 
   private async writeWorkerTable(): Promise<void> {
     const evaluations = await readRunEvaluations(path.join(this.path, METRICS_FILE))
     if (evaluations.length > 0)
-      await writeFileAtomically(
+      await replaceFile(
         path.join(this.path, WORKERS_FILE),
         formatCsv(buildWorkerTable(this.summary.facts.config, evaluations)),
       )
@@ -332,10 +338,13 @@ class ResultsFolder {
 
   private toResultsError(error: unknown): ResultsError {
     return new ResultsError(
-      `results can no longer be written to ${this.path} (${getErrorMessage(error)}); make room there, or name another --out`,
+      `results can no longer be written to ${this.path} (${getErrorMessage(getSystemError(error))}); make room there, or name another --out`,
     )
   }
 }
+
+/** The messages of a run's folder have their own advice, and need only the cause. */
+const getSystemError = (error: unknown) => (error instanceof WriteError ? error.cause : error)
 
 /**
  * Yields the metrics of a run up to its checkpoint, in chunks. A checkpoint holds either the
@@ -399,20 +408,6 @@ export async function readRunEvaluations(metricsFile: string): Promise<WorkerEva
     evaluations.push(evaluation)
   }
   return evaluations
-}
-
-/**
- * Writes a file under a temporary name and then renames it, so that nobody ever reads half of it.
- */
-export async function writeFileAtomically(
-  file: string,
-  content: string | Uint8Array | AsyncIterable<string | Uint8Array>,
-): Promise<void> {
-  await writeFile(`${file}.new`, content, { flush: true }).catch(async (error) => {
-    await rm(`${file}.new`).catch(logIgnored('storage', 'deleting a half-written file'))
-    throw error
-  })
-  await renameWithRetries(`${file}.new`, file)
 }
 
 const formatJsonLine = (value: MetricHeader | MetricEvent) => `${JSON.stringify(value)}\n`

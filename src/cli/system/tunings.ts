@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { logIgnored, TUNING_LOCK_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
+import { replaceFile } from './replace-file.ts'
 
 const LOCK_POLL_MS = 100
 
@@ -20,7 +21,7 @@ const readTuning = async (key: string) => JSON.parse(await readFile(getTuningFil
 
 async function writeTuning(key: string, tuning: object): Promise<void> {
   await mkdir(tuningsFolder, { recursive: true })
-  await writeFile(getTuningFile(key), JSON.stringify({ key, ...tuning }))
+  await replaceFile(getTuningFile(key), JSON.stringify({ key, ...tuning }))
 }
 
 /**

@@ -3,14 +3,14 @@
  * restart.
  */
 
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import { renameWithRetriesSync } from '../../../setup/files.mjs'
 import type { StateStore } from '../../cluster/index.ts'
 import type { TabStorage } from '../../p2p/index.ts'
-import { formatJsonFile, writeFileAtomically } from '../runs/results.ts'
+import { formatJsonFile } from '../runs/results.ts'
+import { replaceFile, replaceFileSync } from '../system/replace-file.ts'
 
 const STATE_EXTENSION = '.state'
 
@@ -24,7 +24,7 @@ export async function openFolderStateStore(folder: string): Promise<StateStore> 
     path.join(folder, `${key.replaceAll('/', '-')}${STATE_EXTENSION}`)
   return {
     get: async (key) => deserialize(await readFile(getStateFile(key))),
-    put: (key, state) => writeFileAtomically(getStateFile(key), serialize(state)),
+    put: (key, state) => replaceFile(getStateFile(key), serialize(state)),
     delete: (key) => rm(getStateFile(key), { force: true }),
     async forgetBefore(timeMs) {
       const files = (await readdir(folder))
@@ -48,8 +48,7 @@ export function openFolderTabStorage(folder: string): TabStorage {
     getItem: (key) => items.get(key) ?? null,
     setItem(key, value) {
       items.set(key, value)
-      writeFileSync(`${file}.new`, formatJsonFile(Object.fromEntries(items)))
-      renameWithRetriesSync(`${file}.new`, file)
+      replaceFileSync(file, formatJsonFile(Object.fromEntries(items)))
     },
   }
 }

@@ -5,8 +5,7 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { existsSync, statSync } from 'node:fs'
-import { readFile, rename } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command, Option } from 'commander'
 import {
@@ -14,14 +13,11 @@ import {
   createNumberParser,
   createPositiveIntegerParser,
 } from '../../../cli/flags/flag-values.ts'
-import {
-  formatJsonFile,
-  makeResultsFolder,
-  writeFileAtomically,
-} from '../../../cli/runs/results.ts'
+import { formatJsonFile, makeResultsFolder } from '../../../cli/runs/results.ts'
 import { createInterruptSignal } from '../../../cli/system/interrupt.ts'
 import { createProgressLine } from '../../../cli/system/progress.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
+import { writeOutput } from '../../../cli/system/write-output.ts'
 import { createLocalDataAccess } from '../../../cli/threads/local-data-access.ts'
 import { simulate } from '../../../cluster/index.ts'
 import {
@@ -150,8 +146,7 @@ export function attacksCommand(): Command {
   return command.action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
     const choices = { ...sharedSettings, topology, workers, steps, seed }
-    const earlierTable = await readEarlierTable(flags.out, choices)
-    const table: AttackTable = earlierTable ?? {
+    const table: AttackTable = (await readEarlierTable(flags.out, choices)) ?? {
       schema: SCHEMA,
       config: toStoredConfig(resolveConfig(choices).config),
       startVersion: CONFIG_VERSION,
@@ -161,7 +156,6 @@ export function attacksCommand(): Command {
     // Refuses settings that cannot run before the first run begins.
     for (const cell of plannedCells) resolveCellConfig(table, cell)
     await makeResultsFolder(path.dirname(flags.out))
-    if (!earlierTable) await moveAside(flags.out)
     const signal = createInterruptSignal()
     const backend = await openBackend(await chooseBackend('simd'))
     const progress = createProgressLine('attacks')
@@ -175,7 +169,7 @@ export function attacksCommand(): Command {
       const accuracy = await measureAccuracy(resolveCellConfig(table, cell), backend, signal)
       if (signal.aborted) break
       table.cells.push({ ...cell, accuracy })
-      await writeFileAtomically(flags.out, formatJsonFile(table))
+      await writeOutput(flags.out, formatJsonFile(table), { origin: JSON.stringify(choices) })
     }
     progress.finish(
       `the table is in ${flags.out}${signal.aborted ? '; the same command goes on from there' : ''}`,
@@ -249,17 +243,6 @@ function migrateAttackTable(stored: AttackTable & { defaults?: number }): Attack
     startVersion,
     cells: cells.map(renameSettings),
   }
-}
-
-/** Gives a file that a new table would overwrite another name. */
-async function moveAside(file: string): Promise<void> {
-  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return
-  const { dir, name, ext } = path.parse(file)
-  const getNewPath = (number: number) => path.join(dir, `${name}-${number}${ext}`)
-  let number = 1
-  while (existsSync(getNewPath(number))) number++
-  await rename(file, getNewPath(number))
-  process.stderr.write(`${file} had other settings, and is now ${getNewPath(number)}\n`)
 }
 
 async function measureAccuracy(

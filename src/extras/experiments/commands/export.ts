@@ -1,13 +1,14 @@
-import { mkdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
-import { ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
+import { MODEL_FILE } from '../../../cli/runs/results.ts'
 import { builtLabFolder } from '../../../cli/system/paths.ts'
 import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
 import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
+import { writeOutput } from '../../../cli/system/write-output.ts'
 import { writeSafetensors } from '../../../cluster/index.ts'
-import { ConfigError, filterValues, logIgnored, usesBackbone } from '../../../engine/index.ts'
+import { ConfigError, filterValues, usesBackbone } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
 import { createPeftFiles } from '../../models/export/peft.ts'
 import { createTorchFiles } from '../../models/export/torch.ts'
@@ -71,12 +72,14 @@ export function exportCommand(): Command {
             message: `allowed only ${partition ? 'without' : 'with'} --partition`,
           },
         ])
-      if (partition)
-        return writeOutput(
-          '--partition',
-          partition,
-          await exportPartitionJson(file, { dataset, owners }),
+      if (partition) {
+        const inputs = ['config.json', 'summary.json', MODEL_FILE].map((name) =>
+          path.join(file, name),
         )
+        const partitionJson = await exportPartitionJson(file, { dataset, owners })
+        await writeOutput(partition, partitionJson, { inputs: inputs.concat(owners ?? []) })
+        return
+      }
       if (tensorboard && (onnx || html || half || peft || torch))
         throw new ConfigError([
           {
@@ -94,48 +97,38 @@ export function exportCommand(): Command {
           },
         ])
       const trainedModel = await readTrainedModelFile(file)
-      if (onnx) await writeOutput('--onnx', onnx, writeOnnx(trainedModel))
+      const inputs = [file]
+      if (onnx) await writeOutput(onnx, writeOnnx(trainedModel), { inputs })
       if (html) {
         await ensurePrerequisites({ build: true })
         const packedBackbone = usesBackbone(trainedModel) ? await loadBackbone() : undefined
         await writeOutput(
-          '--html',
           html,
           writeClassifierPage(
             await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'),
             trainedModel,
             packedBackbone,
           ),
+          { inputs },
         )
       }
       const asFloat16 = true
-      if (half) await writeOutput('--half', half, writeSafetensors(trainedModel, asFloat16))
-      if (peft) await writeFolder('--peft', peft, createPeftFiles(trainedModel))
-      if (torch) await writeFolder('--torch', torch, createTorchFiles(trainedModel))
+      if (half) await writeOutput(half, writeSafetensors(trainedModel, asFloat16), { inputs })
+      if (peft) await writeFolder(peft, createPeftFiles(trainedModel), inputs)
+      if (torch) await writeFolder(torch, createTorchFiles(trainedModel), inputs)
     })
 }
 
+/** Source code comes first, so that nothing has been written if it is refused. */
 async function writeFolder(
-  flag: string,
   folder: string,
   files: Record<string, string | Uint8Array>,
+  inputs: string[],
 ): Promise<void> {
-  // If this fails, writing the files fails too, and reports the reason.
-  await mkdir(folder, { recursive: true }).catch(
-    logIgnored('system', 'creating the folder of an export'),
-  )
-  for (const [name, content] of Object.entries(files))
-    await writeOutput(flag, path.join(folder, name), content)
-}
-
-async function writeOutput(
-  flag: string,
-  file: string,
-  content: string | Uint8Array,
-): Promise<void> {
-  await writeFileAtomically(file, content).catch(({ message }: Error) => {
-    throw new ResultsError(
-      `${flag} got ${JSON.stringify(file)}, which cannot be written (${message})`,
-    )
-  })
+  const names = Object.keys(files)
+  const isSourceCode = (name: string) => name.endsWith('.py')
+  for (const name of names.filter(isSourceCode))
+    await writeOutput(path.join(folder, name), files[name], { inputs, ifTaken: 'refuse' })
+  for (const name of names.filter((name) => !isSourceCode(name)))
+    await writeOutput(path.join(folder, name), files[name], { inputs })
 }

@@ -4,7 +4,7 @@
  * whether it holds.
  */
 
-import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { simulateInProcess } from '../../../cli/commands/simulate.ts'
@@ -16,6 +16,7 @@ import { makeResultsFolder, ResultsError, readRunSummary } from '../../../cli/ru
 import { Interrupted } from '../../../cli/system/interrupt.ts'
 import { createProgressLine } from '../../../cli/system/progress.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
+import { writeOutput } from '../../../cli/system/write-output.ts'
 import { readMetricHeader } from '../../../cluster/index.ts'
 import { ConfigError, getErrorMessage, parseRunConfig } from '../../../engine/index.ts'
 import {
@@ -87,14 +88,8 @@ async function makeRecord(
   // The run is validated first, so that no data set is downloaded for an invalid one.
   const unhashedRecord = createRecord(run, { by, dataSha256: null })
   const record = { ...unhashedRecord, dataSha256: await hashRecordData(unhashedRecord) }
-  try {
-    await mkdir(path.dirname(out), { recursive: true })
-    await writeFile(out, formatRecord(record))
-  } catch (error) {
-    throw new ResultsError(
-      `--out got ${JSON.stringify(out)}, where no file can be written (${getErrorMessage(error)})`,
-    )
-  }
+  const inputs = ['summary.json', 'metrics.jsonl'].map((name) => path.join(folder, name))
+  await writeOutput(out, formatRecord(record), { inputs })
   process.stdout.write(`${describeRecord(record)}written to ${out}\n`)
 }
 

@@ -12,7 +12,7 @@ export function reportCommand(): Command {
     .argument('<folders...>', 'of sweeps, or with such folders in them, as results/paper')
     .option(
       '--out <file>',
-      'the page, with its figures beside it; only the part that this command has written is replaced',
+      'the page, with its figures beside it; your own text outside the report’s two markers stays',
       isPackage ? 'results.md' : path.join(projectFolder, 'docs/results.md'),
     )
     .option(

@@ -8,12 +8,13 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command, Option } from 'commander'
 import { acceptOneOf, createNumberParser } from '../../../cli/flags/flag-values.ts'
-import { makeResultsFolder, ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
+import { makeResultsFolder, ResultsError } from '../../../cli/runs/results.ts'
 import { createInterruptSignal } from '../../../cli/system/interrupt.ts'
 import { openBrowser } from '../../../cli/system/open-browser.ts'
 import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
 import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
+import { writeOutput } from '../../../cli/system/write-output.ts'
 import { ConfigError, quoteValue } from '../../../engine/index.ts'
 import { renderSvg } from '../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../figures/figure.ts'
@@ -175,10 +176,7 @@ function figureCommand(): Command {
         xAxisName,
       )
       const drawing = drawFigure(figure, figureWidths[width])
-      await writeFileAtomically(
-        out,
-        isPdf ? renderPdf(drawing, await loadFont()) : renderSvg(drawing),
-      )
+      await writeOutput(out, isPdf ? renderPdf(drawing, await loadFont()) : renderSvg(drawing))
       if (reportedRows.length > MAX_FIGURE_LINES)
         process.stderr.write(
           `drawn are the first ${MAX_FIGURE_LINES} of ${reportedRows.length} rows; more lines could not be told apart\n`,

@@ -1,10 +1,11 @@
-import { existsSync } from 'node:fs'
-import { mkdir, readFile, stat } from 'node:fs/promises'
+import { createReadStream, existsSync } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { createInterface } from 'node:readline'
 import { findMetricsFile, readMetricEvents } from '../../../cli/runs/read-metrics.ts'
-import { ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
 import { quoteShellWord } from '../../../cli/system/paths.ts'
-import { ConfigError, getErrorMessage } from '../../../engine/index.ts'
+import { writeOutput } from '../../../cli/system/write-output.ts'
+import { ConfigError } from '../../../engine/index.ts'
 import {
   generateTensorboardRecords,
   nameTensorboardFolders,
@@ -15,7 +16,7 @@ import { readSweepSummary } from '../sweep/sweep-summary.ts'
 
 /**
  * Writes the events of a run, or of all finished runs of a sweep, each into a folder of its own.
- * @throws ConfigError, ResultsError
+ * @throws ConfigError, WriteError
  */
 export async function writeTensorBoard(sourcePath: string, outputFolder: string): Promise<void> {
   const runs = await listMetricFiles(sourcePath)
@@ -27,22 +28,26 @@ export async function writeTensorBoard(sourcePath: string, outputFolder: string)
     let durationSeconds = 0
     for await (const event of readMetricEvents(file, 'lab export'))
       if (event.type === 'step') durationSeconds = event.seconds
-    try {
-      await mkdir(folders[i], { recursive: true })
-      // The file was last written when the run ended.
-      const startTimeSeconds = (await stat(file)).mtimeMs / 1_000 - durationSeconds
-      await writeFileAtomically(
-        path.join(folders[i], TENSORBOARD_EVENT_FILE),
-        generateTensorboardRecords(readMetricEvents(file, 'lab export'), startTimeSeconds),
-      )
-    } catch (error) {
-      throw new ResultsError(
-        `--tensorboard got ${JSON.stringify(outputFolder)}, which cannot be written (${getErrorMessage(error)})`,
-      )
-    }
-    process.stderr.write(`${i + 1} of ${runs.length}: ${folders[i]}\n`)
+    // The file was last written when the run ended.
+    const startTimeSeconds = (await stat(file)).mtimeMs / 1_000 - durationSeconds
+    // TensorBoard mixes all event files of a folder, so another run needs another folder.
+    const eventFile = await writeOutput(
+      path.join(folders[i], TENSORBOARD_EVENT_FILE),
+      generateTensorboardRecords(readMetricEvents(file, 'lab export'), startTimeSeconds),
+      { origin: await readHeaderLine(file), ifTaken: 'number-folder' },
+    )
+    process.stderr.write(`${i + 1} of ${runs.length}: ${path.dirname(eventFile)}\n`)
   }
   process.stderr.write(`to look at it: tensorboard --logdir ${quoteShellWord(outputFolder)}\n`)
+}
+
+/** The first line of a run's metrics has its id and its settings. */
+async function readHeaderLine(metricsFile: string): Promise<string | undefined> {
+  const input = createReadStream(metricsFile)
+  for await (const line of createInterface({ input })) {
+    input.destroy()
+    return line
+  }
 }
 
 /** Lists the metrics files at a path: one for a run, or one for each finished run of a sweep. */

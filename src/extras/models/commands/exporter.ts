@@ -1,8 +1,8 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { projectFolder } from '../../../cli/system/paths.ts'
-import { ConfigError, getErrorMessage } from '../../../engine/index.ts'
+import { writeOutput } from '../../../cli/system/write-output.ts'
 
 const SCRIPT_NAME = 'tabswarm_export.py'
 
@@ -16,17 +16,7 @@ export const createExporterCommand = (): Command =>
         path.join(projectFolder, 'src/extras/models', SCRIPT_NAME),
         'utf8',
       )
-      const existingSource = await readFile(target, 'utf8').catch(() => null)
-      // The flag `wx` refuses to overwrite a file that the user may have changed.
-      if (source !== existingSource)
-        await writeFile(target, source, { flag: 'wx' }).catch((error: unknown) => {
-          throw new ConfigError([
-            {
-              field: '--out',
-              message: `got ${out}; allowed: a folder without another ${SCRIPT_NAME} (${getErrorMessage(error)})`,
-            },
-          ])
-        })
+      await writeOutput(target, source, { ifTaken: 'refuse' })
       process.stdout.write(
         `${target}\n\n    from tabswarm_export import export\n    export(model.train(), x, "model.onnx")\n`,
       )

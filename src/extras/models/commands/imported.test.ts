@@ -164,5 +164,5 @@ it('lab exporter writes its file, but not over a changed one', async () => {
   const file = path.join(folder, 'tabswarm_export.py')
   expect(await readFile(file, 'utf8')).toContain('def export(')
   await writeFile(file, 'mine')
-  await expect(write()).rejects.toThrow('a folder without another tabswarm_export.py')
+  await expect(write()).rejects.toThrow('tabswarm_export.py exists already, with other content')
 })

@@ -8,7 +8,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { InvalidArgumentError } from 'commander'
-import { writeFileAtomically } from '../../../../cli/runs/results.ts'
+import { replaceFile } from '../../../../cli/system/replace-file.ts'
 import { describeAllowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
 import { migrateRunKeys } from '../../sweep/former-keys.ts'
@@ -176,7 +176,8 @@ export async function writeKnownSummary(
     JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }),
   )
   await mkdir(folder, { recursive: true })
-  await writeFileAtomically(
+  // The new file has every run of the earlier one.
+  await replaceFile(
     getSummaryPath(folder, summary.name),
     /** The closing brace of the JSON is cut off, so that the runs can be appended line by line. */
     `${JSON.stringify(summaryWithoutRuns).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,

@@ -1,5 +1,6 @@
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { writeOutput } from '../../../../cli/system/write-output.ts'
 import { type RunConfig, readPastConfig } from '../../../../engine/index.ts'
 import { readSweepSummary, SweepSummaryError } from '../../sweep/sweep-summary.ts'
 import { buildReport, type ReportedSweep } from './page.ts'
@@ -8,6 +9,7 @@ import { buildReport, type ReportedSweep } from './page.ts'
 const BEGIN_MARKER = '<!-- lab report writes what follows -->'
 const END_MARKER = '<!-- lab report has written until here -->'
 const FIGURES_FOLDER = 'figures'
+const FIGURE_LINK_PATTERN = /\(figures\/.*\.svg\)$/gm
 
 /**
  * Reads the sweep in a folder. If there is none, reads the sweeps in its subfolders and JSON files.
@@ -30,9 +32,8 @@ export async function readSweepResults(folder: string): Promise<ReportedSweep[]>
 async function readOneSweep(location: string): Promise<ReportedSweep | null> {
   const isFile = location.endsWith('.json')
   const folder = isFile ? path.dirname(location) : location
-  const text = await readFile(isFile ? location : path.join(folder, 'summary.json'), 'utf8').catch(
-    () => null,
-  )
+  const file = isFile ? location : path.join(folder, 'summary.json')
+  const text = await readFile(file, 'utf8').catch(() => null)
   if (text === null) return null
   const summary = readSweepSummary(text)
   const results = summary.runs.filter(({ purpose }) => purpose === 'result')
@@ -43,7 +44,7 @@ async function readOneSweep(location: string): Promise<ReportedSweep | null> {
     )
     if (config !== null) configs.set(key, readPastConfig(JSON.parse(config)))
   }
-  return { summary, configs }
+  return { file, summary, configs }
 }
 
 /** Writes the page, and its figures to a folder beside it. */
@@ -53,17 +54,38 @@ export async function writeReport(
   withRows = true,
 ): Promise<void> {
   const { page, figures } = buildReport(sweeps, FIGURES_FOLDER, withRows)
-  const folder = path.join(path.dirname(file), FIGURES_FOLDER)
-  await mkdir(folder, { recursive: true })
-  for (const [name, svg] of figures) await writeFile(path.join(folder, name), svg)
-  const oldPage = await readFile(file, 'utf8').catch(
-    () => `# Results\n\n${BEGIN_MARKER}\n${END_MARKER}\n`,
-  )
-  const [begin, end] = [oldPage.indexOf(BEGIN_MARKER), oldPage.indexOf(END_MARKER)]
-  // A page without the two markers keeps all its text, and the report is appended.
-  const [head, tail] =
-    begin < 0 || end < begin
-      ? [`${oldPage.trimEnd()}\n\n`, '\n']
-      : [oldPage.slice(0, begin), oldPage.slice(end + END_MARKER.length)]
-  await writeFile(file, `${head}${BEGIN_MARKER}\n\n${page}\n\n${END_MARKER}${tail}`)
+  const folder = path.dirname(file)
+  const inputs = sweeps.map((sweep) => sweep.file)
+  // Only a report of the same sweeps on the same page is brought up to date.
+  const origin = JSON.stringify([
+    path.basename(file),
+    inputs.map((input) => path.relative(folder, input)),
+  ])
+  const links = new Map<string, string>()
+  for (const [name, svg] of figures) {
+    const figureFile = await writeOutput(path.join(folder, FIGURES_FOLDER, name), svg, {
+      origin: `${origin} ${name}`,
+      ifTaken: 'number-file',
+    })
+    links.set(`(${FIGURES_FOLDER}/${name})`, `(${FIGURES_FOLDER}/${path.basename(figureFile)})`)
+  }
+  const report = page.replace(FIGURE_LINK_PATTERN, (link) => links.get(link) ?? link)
+  const { head, tail } = splitPage(await readFile(file, 'utf8').catch(() => '# Results'))
+  await writeOutput(file, `${head}${BEGIN_MARKER}\n\n${report}\n\n${END_MARKER}${tail}`, {
+    inputs,
+    origin: `${origin} ${withRows}`,
+    // A file that is not in UTF-8 was read with losses, so all of it must be kept.
+    selectOwnPart: (text) => (text.includes('\uFFFD') ? text : splitPage(text).report),
+  })
+}
+
+/** A page without the two markers keeps all its text, and the report is appended. */
+function splitPage(page: string): { head: string; report: string; tail: string } {
+  const [begin, end] = [page.indexOf(BEGIN_MARKER), page.indexOf(END_MARKER)]
+  if (begin < 0 || end < begin) return { head: `${page.trimEnd()}\n\n`, report: '', tail: '\n' }
+  return {
+    head: page.slice(0, begin),
+    report: page.slice(begin + BEGIN_MARKER.length, end).trim(),
+    tail: page.slice(end + END_MARKER.length),
+  }
 }

@@ -52,6 +52,8 @@ import { type ClaimResults, computePairedDifference, evaluateClaim } from '../pa
 import { drawDifferences } from './drawings.ts'
 
 export interface ReportedSweep {
+  /** the file from which the summary was read */
+  file: string
   summary: SweepSummary
   /** configurations of the runs whose folders still exist, by key */
   configs: ReadonlyMap<string, RunConfig>
@@ -94,16 +96,21 @@ export function buildReport(
   const sections = allSections.filter(({ claim }) => !claim?.benchmark)
   const claimSections = sections.filter(({ claim }) => claim)
   const figures = new Map<string, string>()
-  for (const { comparisonResults, curves, sweep } of sections) {
-    const fileName = `${sweep.summary.name}.svg`
+  const sectionTexts = sections.map((section) => {
+    const { comparisonResults, curves, sweep } = section
+    // Sweeps in different folders may have the same name.
+    let fileName = `${sweep.summary.name}.svg`
+    for (let number = 1; figures.has(fileName); number++)
+      fileName = `${sweep.summary.name}-${number}.svg`
     if (comparisonResults.length > 0)
       figures.set(fileName, renderSvg(drawDifferences(comparisonResults)))
     if (curves) figures.set(fileName, renderSvg(drawFigure(curves.figure, figureWidths.page)))
-  }
+    return formatSection(section, `${figuresFolder}/${fileName}`, includesRows)
+  })
   const page = [
     ...(benchmarks.length > 0 ? [formatBenchmarks(benchmarks)] : []),
     ...(claimSections.length > 0 ? [formatClaims(claimSections)] : []),
-    ...sections.map((section) => formatSection(section, figuresFolder, includesRows)),
+    ...sectionTexts,
   ].join('\n\n')
   return { page, figures }
 }
@@ -210,11 +217,11 @@ const MID_ROUND_NOTE =
 
 function formatSection(
   { title, claim, comparisonResults, speedups, curves, sweep }: Section,
-  figuresFolder: string,
+  figurePath: string,
   includesRows: boolean,
 ): string {
   const { summary, configs } = sweep
-  const { name, status, runs, runCount, table } = summary
+  const { status, runs, runCount, table } = summary
   const [header, cells] = includesRows ? buildRowTable(sweep) : [[], []]
   const comparisons = comparisonResults.map((outcome) => [
     outcome.comparison.statement,
@@ -223,7 +230,6 @@ function formatSection(
     String(outcome.seeds),
     formatPublishedDifference(outcome.comparison),
   ])
-  const figurePath = `${figuresFolder}/${name}.svg`
   const paragraphs = [`## ${title}`]
   if (status !== 'finished') paragraphs.push(`${runs.length} of ${runCount} runs are done.`)
   if (speedups.length > 0) paragraphs.push(tabulateSpeedups(speedups))

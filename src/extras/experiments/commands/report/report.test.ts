@@ -104,6 +104,31 @@ it('states which claims hold, and keeps text that was written by hand', async ()
   )
 })
 
+it('keeps a page whose report was edited, and gives every sweep and page its own figure', async () => {
+  await writeSweep('ump')
+  const [sweep] = await readSweepResults(folder)
+  const runs = sweep.summary.runs.slice(0, -SEEDS)
+  const namesake = {
+    ...sweep,
+    file: path.join(folder, 'other.json'),
+    summary: { ...sweep.summary, runs },
+  }
+  const [first, second] = ['first.md', 'second.md'].map((name) => path.join(folder, name))
+  const listFigures = async (page: string) => (await readFile(page, 'utf8')).match(/[\w-]+\.svg/g)
+  for (let repetition = 0; repetition < 2; repetition++) {
+    await writeReport(first, [sweep, namesake])
+    await writeReport(second, [sweep])
+    expect(await listFigures(first)).toEqual(['ump-minutes.svg', 'ump-minutes-1.svg'])
+    expect(await listFigures(second)).toEqual(['ump-minutes-2.svg'])
+  }
+
+  const edited = (await readFile(second, 'utf8')).replace('## Claims', 'A remark.\n\n## Claims')
+  await writeFile(second, edited)
+  await writeReport(second, [sweep])
+  expect(await readFile(path.join(folder, 'second-1.md'), 'utf8')).toBe(edited)
+  expect(await readFile(second, 'utf8')).not.toContain('A remark.')
+})
+
 it('marks the local models of runs that end in the middle of a round', async () => {
   await writeSweep('ump')
   const [sweep] = await readSweepResults(folder)

@@ -1,11 +1,11 @@
 import { createReadStream, existsSync } from 'node:fs'
-import { appendFile, open, rm, stat } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { concatBytes } from '@noble/hashes/utils.js'
-import { renameWithRetries } from '../../../../../setup/files.mjs'
 import { CHECKPOINT_FILE, MODEL_FILE } from '../../../../cli/runs/results.ts'
+import { replaceFile } from '../../../../cli/system/replace-file.ts'
 import { hashWeights } from '../../../../cluster/index.ts'
 import { STATE_DICT_FILE } from '../../../models/export/state-dict.ts'
 import type { Database, Query } from './database.ts'
@@ -72,19 +72,10 @@ export class ArtifactTransfer {
       [key, ALLOWED_FILES],
     )
     const names = [...new Set(parts.map(({ name }) => name))]
-    for (const name of names) await rm(path.join(folder, `${name}.new`), { force: true })
-    for (const { name, part } of parts) {
-      const [{ data }] = await this.database.query<{ data: Uint8Array }>(
-        'select data from tabswarm.file where run = $1 and name = $2 and part = $3',
-        [key, name, part],
-      )
-      await appendFile(
-        path.join(folder, `${name}.new`),
-        name === METRICS_FILE ? await promisify(gunzip)(data) : data,
-      )
+    for (const name of names) {
+      const partsOfFile = parts.filter((part) => part.name === name)
+      await replaceFile(path.join(folder, name), this.readParts(key, partsOfFile))
     }
-    for (const name of names)
-      await renameWithRetries(path.join(folder, `${name}.new`), path.join(folder, name))
     if (names.includes(METRICS_FILE)) {
       const { size } = await stat(path.join(folder, METRICS_FILE))
       this.sentMetrics.set(key, {
@@ -93,6 +84,16 @@ export class ArtifactTransfer {
       })
     } else this.sentMetrics.delete(key)
     return names.length > 0
+  }
+
+  private async *readParts(key: string, parts: { name: string; part: number }[]) {
+    for (const { name, part } of parts) {
+      const [{ data }] = await this.database.query<{ data: Uint8Array }>(
+        'select data from tabswarm.file where run = $1 and name = $2 and part = $3',
+        [key, name, part],
+      )
+      yield name === METRICS_FILE ? await promisify(gunzip)(data) : data
+    }
   }
 
   /** Stores the weights of an imported model for all machines, under their hash. */

@@ -12,9 +12,9 @@ import {
   readRunEvaluations,
   readRunSummary,
   SUMMARY_INTERVAL_MS,
-  writeFileAtomically,
 } from '../../../../cli/runs/results.ts'
 import { projectCommand, projectFolder } from '../../../../cli/system/paths.ts'
+import { writeOutput } from '../../../../cli/system/write-output.ts'
 import { buildAveragedCurve } from '../../../../cluster/index.ts'
 import { logIgnored, sum } from '../../../../engine/index.ts'
 import { buildSweepNotebook } from '../../figures/notebook.ts'
@@ -60,6 +60,10 @@ const MAX_WRITE_INTERVAL_MS = 60_000
 const REQUEUE_INTERVAL_MS = 60_000
 
 export const getRunsFolder = (folder: string) => path.join(folder, 'runs')
+
+/** Brings a file of a sweep's folder up to date. If somebody has edited it, a copy is kept. */
+export const writeSweepFile = (folder: string, name: string, text: string) =>
+  writeOutput(path.join(folder, name), text, { origin: 'sweep' })
 
 /**
  * Puts the runs of a sweep into the queue, collects and writes their results, and resolves when all
@@ -235,13 +239,13 @@ class Collector {
   private async write(summary: SweepSummary): Promise<void> {
     const { folder } = this.options
     const startMs = performance.now()
-    await writeFileAtomically(path.join(folder, 'summary.json'), formatJsonFile(summary))
-    await writeFileAtomically(path.join(folder, 'summary.csv'), formatTableCsv(summary.table))
-    await writeFileAtomically(path.join(folder, 'runs.csv'), formatRunsCsv(summary.runs))
+    await writeSweepFile(folder, 'summary.json', formatJsonFile(summary))
+    await writeSweepFile(folder, 'summary.csv', formatTableCsv(summary.table))
+    await writeSweepFile(folder, 'runs.csv', formatRunsCsv(summary.runs))
     const notebook =
       summary.status === 'finished' &&
       buildSweepNotebook(summary, { folder: projectFolder, start: projectCommand })
-    if (notebook) await writeFileAtomically(path.join(folder, 'notebook.ipynb'), notebook)
+    if (notebook) await writeSweepFile(folder, 'notebook.ipynb', notebook)
     this.lastWriteAtMs = performance.now()
     this.writeDurationMs = this.lastWriteAtMs - startMs
   }

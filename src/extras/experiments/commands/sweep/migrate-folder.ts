@@ -12,7 +12,7 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { renameWithRetries } from '../../../../../setup/files.mjs'
-import { formatJsonFile, writeFileAtomically } from '../../../../cli/runs/results.ts'
+import { formatJsonFile } from '../../../../cli/runs/results.ts'
 import {
   CONFIG_VERSION,
   filterValues,
@@ -32,7 +32,7 @@ import { computeRunKey } from '../../sweep/run-key.ts'
 import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 import { readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { listPossibleRuns, type RunRecord } from '../../sweep/tuning.ts'
-import { getRunsFolder } from './collect.ts'
+import { getRunsFolder, writeSweepFile } from './collect.ts'
 import type { SweepQueue } from './queue.ts'
 import { attachUserData } from './user-data.ts'
 
@@ -81,7 +81,7 @@ export async function migrateFolder(folder: string, plan: SweepPlan, data?: Swee
       return config ? { ...run, key: computeKey(config) } : run
     })
     const text = formatJsonFile({ ...summary, start: plan.start, runs })
-    await writeFileAtomically(path.join(folder, 'summary.json'), text)
+    await writeSweepFile(folder, 'summary.json', text)
   }
   // Runs that differ only in their trainer get one key. The one in the summary takes it.
   const recordedFirst = [...formerRuns].sort(
@@ -107,7 +107,7 @@ export async function migrateQueue(queue: SweepQueue, plan: SweepPlan): Promise<
   }
 }
 
-async function readFolderSummary(folder: string): Promise<SweepSummary | null> {
+export async function readFolderSummary(folder: string): Promise<SweepSummary | null> {
   const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
   return text === null ? null : readSweepSummary(text)
 }

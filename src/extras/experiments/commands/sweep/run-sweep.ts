@@ -11,15 +11,17 @@ import {
   createPositiveIntegerParser,
 } from '../../../../cli/flags/flag-values.ts'
 import { makeResultsFolder } from '../../../../cli/runs/results.ts'
+import { forgetChecksums } from '../../../../cli/system/output-checksums.ts'
 import { quoteShellWord, terminalCommand } from '../../../../cli/system/paths.ts'
 import { listPlanKeys } from '../../sweep/plan.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { SweepFile } from '../../sweep/sweep-file.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { listPossibleRuns } from '../../sweep/tuning.ts'
 import { ArtifactTransfer } from './artifact-transfer.ts'
 import { collectSweep, getRunsFolder } from './collect.ts'
 import { openEmbedded, openServer } from './database.ts'
-import { migrateFolder, migrateQueue } from './migrate-folder.ts'
+import { migrateFolder, migrateQueue, readFolderSummary } from './migrate-folder.ts'
 import { SweepProgress } from './progress.ts'
 import { SweepQueue } from './queue.ts'
 import { computeQueuedRuns } from './work.ts'
@@ -72,6 +74,13 @@ export interface RunSweepOptions extends MachineFlags {
   signal: AbortSignal
 }
 
+/** Keeps the folder's summary, tables and notebook if they have runs that the plan lacks. */
+async function keepTablesOfOtherSettings(folder: string, plan: SweepPlan): Promise<void> {
+  const plannedKeys = new Set(listPossibleRuns(plan).map(({ key }) => key))
+  const earlierRuns = (await readFolderSummary(folder))?.runs ?? []
+  if (earlierRuns.some(({ key }) => !plannedKeys.has(key))) await forgetChecksums(folder)
+}
+
 /**
  * Carries out a whole sweep, on this machine and on others that help.
  * @throws ResultsError, QueueError
@@ -109,6 +118,8 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     })
   try {
     await migrateFolder(folder, plan, sweep?.data)
+    // The folder of a claim has no file, and always the same settings.
+    if (sweep) await keepTablesOfOtherSettings(folder, plan)
     if (serverUrl) await migrateQueue(queue, plan)
     // An earlier start may have left runs in the queue that are no longer wanted. A server's queue
     // is not cleaned, because such runs could belong to another sweep.

@@ -102,6 +102,32 @@ it('resumes after kill -9, with the same results as without an interruption', as
   )
 })
 
+it('updates its files for one more seed, and keeps an edited notebook and the tables of other settings', async () => {
+  const out = path.join(folder, 'out')
+  const read = (name: string) => readFile(path.join(out, name), 'utf8')
+  async function runAndListCopies(steps: number, seed: number[]): Promise<string[]> {
+    const base = { trainImages: 20, testImages: 10, workers: 2, batchSize: 4, steps }
+    await writeFile(file, JSON.stringify({ base, axes: { seed } }))
+    const started = lab(file, '--out', out, '--threads', '1')
+    started.stderr?.resume()
+    expect(await once(started, 'close')).toEqual([0, null])
+    return (await readdir(out)).filter((name) => /-\d\./.test(name)).sort()
+  }
+  await runAndListCopies(2, [1])
+  await writeFile(path.join(out, 'notebook.ipynb'), 'my analysis')
+  expect(await runAndListCopies(2, [1, 2])).toEqual(['notebook-1.ipynb'])
+  expect(await read('notebook-1.ipynb')).toBe('my analysis')
+  const table = await read('summary.csv')
+  expect(await runAndListCopies(3, [1])).toEqual([
+    'notebook-1.ipynb',
+    'notebook-2.ipynb',
+    'runs-1.csv',
+    'summary-1.csv',
+    'summary-1.json',
+  ])
+  expect(await read('summary-1.csv')).toBe(table)
+})
+
 it('shows the accuracy by which a trial is judged: without communication, that of the local models', async () => {
   const base = {
     trainImages: 200,

@@ -14,6 +14,7 @@ import { ensureDataset } from '../../../../cli/datasets/prepare-dataset.ts'
 import { readFolderCheckpoint } from '../../../../cli/runs/interrupted-run.ts'
 import { ResultsError, readRunSummary, recordRun } from '../../../../cli/runs/results.ts'
 import { getMachineMemory } from '../../../../cli/system/memory.ts'
+import { WriteError } from '../../../../cli/system/write-error.ts'
 import { startSimulationThread } from '../../../../cli/threads/start-thread.ts'
 import {
   buildImportedModel,
@@ -343,7 +344,8 @@ async function captureOutcome(
     const { status } = await run()
     return status === 'finished' ? { status } : null
   } catch (error) {
-    if (error instanceof ResultsError || error instanceof QueueError) throw error
+    if (error instanceof ResultsError || error instanceof WriteError || error instanceof QueueError)
+      throw error
     if (signal.aborted) return null
     const message = getErrorMessage(error)
     return {
