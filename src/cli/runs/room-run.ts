@@ -49,6 +49,8 @@ interface RunSnapshot {
   id: string
   phase: string
   backends: (BackendChoice | null)[]
+  /** The number of workers that train now, including those that have joined. */
+  workers: number
   events: MetricEvent[]
 }
 
@@ -93,8 +95,6 @@ export async function runInRoom(
   listener: RoomListener,
   savedWorkers?: SavedWorkers,
 ): Promise<RunSummary> {
-  const saveCheckpoint =
-    listener.onSave && (async () => listener.onSave?.(collectWorkerStates(room, config)))
   const recoveryNotes: string[] = []
   let restoreReadyWorkers = createWorkerRestorer(room, config, savedWorkers)
   const forwardEvents = createEventForwarder(config, listener)
@@ -124,6 +124,8 @@ export async function runInRoom(
     if (!run) continue
     await restoreReadyWorkers()
     const summary = forwardEvents(run)
+    const saveCheckpoint =
+      listener.onSave && (async () => listener.onSave?.(collectWorkerStates(room, config, run)))
     if (run.phase === 'finished' && listener.savesEnd) await saveCheckpoint?.()
     if (summary && (run.phase === 'finished' || run.phase === 'stopped')) {
       const result = summary.build(run.phase)
@@ -233,7 +235,14 @@ async function findMemberWithWorker(
 async function* collectWorkerStates(
   room: RoomController,
   { workers }: RunConfig,
+  run: RunSnapshot,
 ): AsyncGenerator<SimulatedWorkerState> {
+  // A run can continue only with the workers that it began with. Their states alone do not fit
+  // together while they exchange with a further one: trackers and residuals lack its share.
+  if (run.workers > workers)
+    throw new CheckpointSkipped(
+      `no checkpoint was written, because the run has ${run.workers} workers now, and can continue only with the ${workers} that it began with; an earlier one stays, and checkpoints resume when those that joined have left`,
+    )
   let commonStepCount: number | undefined
   for (let rank = 0; rank < workers; rank++) {
     const member = await findMemberWithWorker(room, rank)

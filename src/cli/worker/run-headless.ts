@@ -80,6 +80,7 @@ export async function runHeadless({
           run && {
             ...run,
             backends: run.workers.map(({ id }) => tabs.get(id)?.backend ?? null),
+            workers: run.workers.filter(({ lost }) => !lost).length,
             events: unreadEvents.splice(0),
           }
         )
