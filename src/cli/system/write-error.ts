@@ -5,8 +5,10 @@ export class WriteError extends Error {
   readonly kind = 'write'
 }
 
-/** Whether the disk, or the user's quota on it, is full. */
-export const isDiskFull = (error: Error) => ['ENOSPC', 'EDQUOT'].includes(errorCode(error))
+/** A full disk, a full quota, and PostgreSQL's code for both, which a sweep's queue reports. */
+const DISK_FULL_CODES = ['ENOSPC', 'EDQUOT', '53100']
+
+export const isDiskFull = (error: Error) => DISK_FULL_CODES.includes(errorCode(error))
 
 /** Rewords an error of the operating system for the user. Other errors stay as they are. */
 export function toWriteError(file: string, cause: unknown): unknown {

@@ -62,7 +62,10 @@ it('fills the table run by run, and reuses the results in its file', {
 
     await lab('--attackers', '0', '--aggregators', 'none', '--workers', '11', '--out', out)
     expect(JSON.parse(await readFile(out, 'utf8')).config.dirichletGroups).toBe('balanced')
-    expect(JSON.parse(await readFile(path.join(folder, 'table-1.json'), 'utf8'))).toEqual(continued)
+    const readCopy = async (name: string) =>
+      JSON.parse(await readFile(path.join(folder, name), 'utf8'))
+    expect((await readCopy('table-1.json')).cells, 'the edited table').toEqual(cells)
+    expect(await readCopy('table-2.json'), 'the table of other settings').toEqual(continued)
   } finally {
     await rm(folder, { recursive: true })
   }

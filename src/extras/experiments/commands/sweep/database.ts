@@ -35,7 +35,7 @@ export class QueueError extends Error {
 
 /**
  * Opens PostgreSQL as WebAssembly, with its files in a folder.
- * @throws QueueError if another process uses the folder
+ * @throws QueueError if another process uses the folder, or if it cannot be written
  */
 export async function openEmbedded(folder: string): Promise<Database> {
   const releaseLock = await acquireLockFile(`${folder}.lock`)
@@ -46,7 +46,15 @@ export async function openEmbedded(folder: string): Promise<Database> {
   const database = await PGlite.create(folder).catch(async () => {
     await rm(folder, { recursive: true, force: true })
     await forgetEmptyDatabase()
-    return PGlite.create(folder)
+    return PGlite.create(folder).catch(async (cause: unknown) => {
+      await rm(folder, { recursive: true, force: true })
+      await releaseLock()
+      // PGlite's errors of the file system have no message.
+      throw new QueueError(
+        `the queue cannot be created in ${folder}, most likely because the disk is full. It needs 40 MB: free some space there, or name another --out`,
+        { cause },
+      )
+    })
   })
   const toQuery =
     ({ query, exec }: Pick<typeof database, 'query' | 'exec'>): Query =>
