@@ -54,6 +54,7 @@ import { quoteShellWord, terminalCommand } from '../system/paths.ts'
 import { openRangeReader } from '../system/read-files.ts'
 import { removeTemporaryFiles, replaceFile, replaceFileSync } from '../system/replace-file.ts'
 import { WriteError } from '../system/write-error.ts'
+import { writeOutput } from '../system/write-output.ts'
 import type { RunProgress } from './run-progress.ts'
 import type { InterruptedRun } from './types.ts'
 
@@ -324,11 +325,12 @@ class ResultsFolder {
 
   private async writeWorkerTable(): Promise<void> {
     const evaluations = await readRunEvaluations(path.join(this.path, METRICS_FILE))
-    if (evaluations.length > 0)
-      await replaceFile(
-        path.join(this.path, WORKERS_FILE),
-        formatCsv(buildWorkerTable(this.summary.facts.config, evaluations)),
-      )
+    if (evaluations.length === 0) return
+    const table = formatCsv(buildWorkerTable(this.summary.facts.config, evaluations))
+    await writeOutput(path.join(this.path, WORKERS_FILE), table, {
+      // A resumed run only adds rows, so any other table has been edited.
+      selectReplacedPart: (earlierTable) => (table.startsWith(earlierTable) ? '' : earlierTable),
+    })
   }
 
   private fail(error: unknown): void {

@@ -116,3 +116,14 @@ it.skipIf(process.platform === 'win32')('keeps symbolic links and permissions', 
   expect(lstatSync(at('link.txt')).isSymbolicLink()).toBe(true)
   expect(statSync(at('private.txt')).mode & 0o777).toBe(0o600)
 })
+
+it('needs no copy of a text that the new one takes over', async () => {
+  const append = (table: string) =>
+    writeOutput(at('a.csv'), table, {
+      selectReplacedPart: (earlierTable) => (table.startsWith(earlierTable) ? '' : earlierTable),
+    })
+  for (const table of ['1\n', '1\n2\n']) await append(table)
+  writeFileSync(at('a.csv'), '1\n2,note\n')
+  await append('1\n2\n3\n')
+  expect(readFolder()).toEqual({ 'a.csv': '1\n2\n3\n', 'a-1.csv': '1\n2,note\n' })
+})

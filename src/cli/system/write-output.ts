@@ -24,8 +24,8 @@ export interface OutputOptions {
    * file is replaced, and the folder gets no list of checksums.
    */
   origin?: string
-  /** Returns the part of a text that the command writes, if people write the rest. */
-  selectOwnPart?(text: string): string
+  /** Returns the part of a text that would be lost, if the new file takes over the rest. */
+  selectReplacedPart?(text: string): string
   /**
    * - `keep-copy`, the default: the earlier file is kept under a numbered name, so that scripts
    *   find the new one where they expect it.
@@ -45,7 +45,7 @@ export async function writeOutput(
   content: FileContent,
   options: OutputOptions = {},
 ): Promise<string> {
-  const { inputs = [], origin, selectOwnPart } = options
+  const { inputs = [], origin, selectReplacedPart } = options
   try {
     await refuseInputs(file, inputs)
     // A device or pipe, such as /dev/stdout, has no content to keep. A folder fails here.
@@ -56,13 +56,13 @@ export async function writeOutput(
     await mkdir(path.dirname(file), { recursive: true })
     let target = file
     await replaceFile(file, content, async (newFile) => {
-      target = await makeWay(file, await hashFile(newFile, selectOwnPart), options)
+      target = await makeWay(file, await hashFile(newFile, selectReplacedPart), options)
       return (await hashFile(target)) === (await hashFile(newFile)) ? null : target
     })
     if (origin !== undefined)
       await recordChecksum(target, {
         origin: hashText(origin),
-        sha256: await hashFile(target, selectOwnPart),
+        sha256: await hashFile(target, selectReplacedPart),
       })
     return target
   } catch (error) {
@@ -111,9 +111,9 @@ async function makeWay(file: string, newHash: string | null, options: OutputOpti
 async function isAvailable(
   file: string,
   newHash: string | null,
-  { origin, selectOwnPart, ifTaken }: OutputOptions,
+  { origin, selectReplacedPart, ifTaken }: OutputOptions,
 ): Promise<boolean> {
-  const hash = await hashFile(file, selectOwnPart)
+  const hash = await hashFile(file, selectReplacedPart)
   if (hash === null || hash === hashText('')) return true
   const recorded = origin === undefined ? undefined : await readChecksum(file)
   const hasSameOrigin = origin !== undefined && recorded?.origin === hashText(origin)

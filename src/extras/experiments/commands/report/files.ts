@@ -75,7 +75,7 @@ export async function writeReport(
     inputs,
     origin: `${origin} ${withRows}`,
     // A file that is not in UTF-8 was read with losses, so all of it must be kept.
-    selectOwnPart: (text) => (text.includes('\uFFFD') ? text : splitPage(text).report),
+    selectReplacedPart: (text) => (text.includes('\uFFFD') ? text : splitPage(text).report),
   })
 }
 
