@@ -8,6 +8,7 @@ import { canWrite } from './setup/index.mjs'
 import { placeFor } from './setup/places.mjs'
 
 const reactPackages = [
+  'dexie-react-hooks',
   'react',
   'react/jsx-dev-runtime',
   'react-dom/client',

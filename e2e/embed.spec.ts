@@ -166,7 +166,7 @@ test('the lab’s own article leaves the reader’s tab, room and stored runs al
   await expect(page.locator('output').nth(1)).toContainText('Your run')
   expect(await own.memberCount()).toBe(1)
   expect(await stored()).toBe(before)
-  expect(await entriesIn(own.page, 'tabswarm-runs', 'runs')).toEqual([])
+  expect(await entriesIn(own.page, 'tabswarm', 'runs')).toEqual([])
 })
 
 test('only embedded pages can be in a frame, only on known sites, and they show what a lesson needs, or say why not', async ({

@@ -172,6 +172,11 @@ export const entriesIn = (
     ([database, table]) =>
       new Promise<{ pictures?: unknown[] }[]>((resolve) => {
         const opening = indexedDB.open(database)
+        // A database that does not exist yet is empty, and must not be created here.
+        opening.onupgradeneeded = () => {
+          opening.transaction?.abort()
+          resolve([])
+        }
         opening.onsuccess = () => {
           const reading = opening.result.transaction(table).objectStore(table).getAll()
           reading.onsuccess = () => resolve(reading.result)

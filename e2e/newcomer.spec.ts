@@ -319,7 +319,7 @@ test('a page begins without storage that does not answer, and shows the last run
     other.evaluate(
       () =>
         new Promise<void>((resolve) => {
-          const opening = indexedDB.open('tabswarm-runs')
+          const opening = indexedDB.open('tabswarm')
           opening.onsuccess = () => {
             const store = opening.result
               .transaction(['runs', 'metrics'], 'readwrite')

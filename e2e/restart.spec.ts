@@ -59,8 +59,8 @@ async function killBrowser(): Promise<void> {
 /** Waits until a run is stored with a whole checkpoint after this step, and returns its step. */
 async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<number> {
   const findStep = async () => {
-    const states = (await entriesIn(page, 'tabswarm-checkpoints', 'states')) as { steps: number }[]
-    const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as StoredRun[]
+    const states = (await entriesIn(page, 'tabswarm', 'checkpointParts')) as { steps: number }[]
+    const runs = (await entriesIn(page, 'tabswarm', 'runs')) as StoredRun[]
     const runId = await page.evaluate(() => window.lab.state().run?.id)
     const coveredStep = Math.min(
       ...(runs.find(({ id }) => id === runId)?.coverage?.lastSteps ?? [0]),
@@ -91,7 +91,7 @@ test('a run survives two kills of its browser with the same hash, and its model 
   await findPrimaryButtons(host.page).click()
   const other = new Tab(await opened)
   const secondStep = await waitForCheckpoint(host, firstStep)
-  await expect.poll(() => entriesIn(host.page, 'tabswarm-runs', 'runs')).toHaveLength(1)
+  await expect.poll(() => entriesIn(host.page, 'tabswarm', 'runs')).toHaveLength(1)
   expect((await other.state()).run).toMatchObject({ simulated: false, workers: 2 })
   expect(await other.metrics()).toContainEqual(expect.objectContaining({ type: 'step', step: 1 }))
   await killBrowser()
@@ -121,7 +121,7 @@ test('a run survives two kills of its browser with the same hash, and its model 
   await expect(page.locator('.run-facts')).toHaveText([/finished.*model kept/])
   await page.reload()
   await expect.poll(readModel).toBe(model)
-  expect(await entriesIn(page, 'tabswarm-checkpoints', 'states')).toEqual([])
+  expect(await entriesIn(page, 'tabswarm', 'checkpointParts')).toEqual([])
 })
 
 test('a script’s run survives crashed tabs before and after its first checkpoint, with the same hash @slow', async ({

@@ -1,5 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
+import { unzipSync } from 'fflate'
+import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
 const query = `?${new URLSearchParams({ simulated: 'true', workers: '2', backend: 'simd' })}`
 const short = {
@@ -88,6 +89,42 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
   await expect(page.getByRole('button', { name: 'Undo' })).toBeFocused()
   await page.keyboard.press('Enter')
   await expect(name).toHaveValue('My <b>first</b> run')
+})
+
+test('every tab follows the runs and their trash, a double click deletes one run, and a kept model is exported', async ({
+  openTabs,
+}) => {
+  const [tab, other] = await openTabs(2, query)
+  const { page } = tab
+  const otherNames = other.page.getByRole('textbox', { name: /^Name of/ })
+  await other.page.getByRole('tab', { name: 'Runs' }).click()
+  for (const count of [1, 2, 3]) {
+    await tab.start({ ...short, seed: count }, { simulated: true })
+    await expect(otherNames).toHaveCount(count)
+  }
+  await page.getByRole('tab', { name: 'Runs' }).click()
+  const name = page.getByRole('textbox', { name: /^Name of/ }).nth(1)
+  await name.fill('Second')
+  await name.press('Enter')
+  await expect(otherNames.nth(1)).toHaveValue('Second')
+
+  await page.getByRole('button', { name: 'Delete “Second”' }).dblclick({ delay: 100 })
+  await expect(otherNames).toHaveCount(2)
+  await other.page.getByText('Trash (1)').click()
+  await other.page.getByRole('button', { name: 'Restore “Second”' }).click()
+  await page.getByRole('button', { name: 'Export “Second”' }).click()
+  await expect(page.getByRole('menuitem', { name: 'Model (.safetensors)' })).toBeEnabled()
+  const downloading = page.waitForEvent('download')
+  await page.getByRole('menuitem', { name: 'Everything (.zip)' }).click()
+  const zip = unzipSync(await readFile(await (await downloading).path()))
+  expect(Object.keys(zip)).toContain('model.safetensors')
+
+  await page.getByRole('button', { name: 'Delete “Second”' }).click()
+  await page.getByText('Trash (1)').click()
+  await page.getByRole('button', { name: 'Delete for good “Second”' }).click()
+  await expect(other.page.getByText('Trash (1)')).toHaveCount(0)
+  for (const table of ['runs', 'metrics', 'models'])
+    expect(await entriesIn(page, 'tabswarm', table)).toHaveLength(2)
 })
 
 test('where the browser blocks site data, the tab trains all the same; a run stays until the page is closed, and its file opens as a recording', async ({

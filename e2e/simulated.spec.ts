@@ -164,7 +164,7 @@ async function dealsData(page: Page): Promise<string[]> {
 
 /** Waits until the browser has stored the run, which is still under way, with its metrics. */
 const isKept = (page: Page) =>
-  expect.poll(() => entriesIn(page, 'tabswarm-runs', 'runs')).toHaveLength(1)
+  expect.poll(() => entriesIn(page, 'tabswarm', 'runs')).toHaveLength(1)
 
 /**
  * Reloads the page during its run, which one of two tabs then continues from the step that was
@@ -239,7 +239,9 @@ async function seesWhereTheTimeGoes(page: Page): Promise<void> {
   ).toBeVisible()
 }
 
-test('a run that is stopped while it gets ready to continue is over', async ({ openTabs }) => {
+test('a stopped run keeps its checkpoint, also in the trash, until that is discarded', async ({
+  openTabs,
+}) => {
   const [tab] = await openTabs(1)
   const { page } = tab
   await tab.start({ ...quickRun, workers: 3, steps: 5_000, evaluateEvery: 0 }, { simulated: true })
@@ -247,8 +249,13 @@ test('a run that is stopped while it gets ready to continue is over', async ({ o
   await tab.call('pause')
   await tab.waitForPhase('paused')
   await isKept(page)
-  await page.reload()
+  await tab.call('stop')
   const offer = page.getByRole('region', { name: 'Interrupted run' })
+  await offer.getByRole('button', { name: 'Continue' }).click()
+  await tab.waitForPhase('running')
+  await tab.call('stop')
+  await expect(offer).toBeVisible()
+  await page.reload()
   await offer.getByRole('button', { name: 'Continue' }).click()
   await page.evaluate(async () => {
     const { lab } = globalThis as unknown as { lab: LabAutomation }
@@ -257,7 +264,13 @@ test('a run that is stopped while it gets ready to continue is over', async ({ o
     lab.stop()
   })
   await tab.waitForPhase('stopped')
-  await expect.poll(() => entriesIn(page, 'tabswarm-simulated', 'files')).toEqual([])
+  await page.getByRole('tab', { name: 'Runs' }).click()
+  await page.getByRole('button', { name: /^Delete “/ }).click()
+  await expect(offer).toHaveCount(0)
+  await page.getByRole('button', { name: 'Undo' }).click()
+  await expect(page.locator('.run-facts')).toHaveText(/stopped.*checkpoint kept/)
+  await offer.getByRole('button', { name: 'Discard' }).click()
+  await expect.poll(() => entriesIn(page, 'tabswarm', 'checkpointFiles')).toEqual([])
   await page.reload()
   await expect(page.getByRole('region', { name: 'Recording' })).toBeVisible()
   await expect(offer).toHaveCount(0)

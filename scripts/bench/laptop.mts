@@ -98,9 +98,11 @@ async function timeCheckpoints(): Promise<void> {
     () =>
       storage.evaluate(async (own, count) => {
         const databases = await indexedDB.databases()
-        if (!databases.some(({ name }) => name === 'tabswarm-checkpoints')) return false
-        const database = await own.settle(indexedDB.open('tabswarm-checkpoints'))
-        own.states = await own.settle(database.transaction('states').objectStore('states').getAll())
+        if (!databases.some(({ name }) => name === 'tabswarm')) return false
+        const database = await own.settle(indexedDB.open('tabswarm'))
+        own.states = await own.settle(
+          database.transaction('checkpointParts').objectStore('checkpointParts').getAll(),
+        )
         return own.states.length === count
       }, TABS),
     3_000,
@@ -109,11 +111,15 @@ async function timeCheckpoints(): Promise<void> {
   await until(async () => (await readRun(page))?.phase === 'stopped', 3_000)
   const secondsBefore = await browserSeconds(browser)
   const bytes = await storage.evaluate(async ({ settle, states }, repetitions) => {
-    const database = await settle(indexedDB.open('tabswarm-checkpoints'))
+    const database = await settle(indexedDB.open('tabswarm'))
     for (let repetition = 0; repetition < repetitions; repetition++)
       for (const [worker, state] of states.entries()) {
-        const transaction = database.transaction('states', 'readwrite', { durability: 'strict' })
-        transaction.objectStore('states').put(structuredClone(state), ['measured', 0, worker])
+        const transaction = database.transaction('checkpointParts', 'readwrite', {
+          durability: 'strict',
+        })
+        transaction
+          .objectStore('checkpointParts')
+          .put(structuredClone(state), ['measured', 0, worker])
         await new Promise((resolve) => transaction.addEventListener('complete', resolve))
       }
     const vectors = states.flatMap(({ algorithm }) => Object.values(algorithm.vectors))

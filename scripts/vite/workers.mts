@@ -30,6 +30,7 @@ export function unsharedEntries(): Plugin {
 export const workerPackages = [
   'comlink',
   'debug',
+  'dexie',
   '@noble/hashes/sha2.js',
   '@noble/hashes/utils.js',
   '@stdlib/math-base-special-cos',

@@ -23,7 +23,7 @@ export {
 export type { PageState } from '../lab/page-state.ts'
 export { waitUntilRunsStored } from '../lab/past-runs/auto-store.ts'
 export { compareOnlyRuns } from '../lab/past-runs/compare.ts'
-export { offerNewestInterruptedRun, useInterruptedRun } from '../lab/past-runs/interrupted.ts'
+export { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 export { getShownOutcome, leaveReplay } from '../lab/past-runs/replay.ts'
 export { importSettings } from '../lab/past-runs/run-files.ts'
 export {

@@ -52,7 +52,7 @@ it('a full storage says how much is needed and free, and what to delete', async 
     storage: { estimate: async () => ({ usage: 90_000_000, quota: 91_000_000 }) },
   })
   const room = 'the browser has no more room for this page'
-  const advice = 'Delete runs in the “Runs” view, or free space on the disk'
+  const advice = 'Delete runs for good in the “Runs” view, or free space on the disk'
   expect(await describeStorageError(full, 3_200_000)).toBe(
     `${room} (3.2 MB needed, 1.0 MB free). ${advice}`,
   )

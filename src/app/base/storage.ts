@@ -100,6 +100,9 @@ export const isQuotaError = (error: unknown): boolean =>
  * @param bytes size of what should have been stored, if known
  */
 export async function describeStorageError(error: unknown, bytes?: number): Promise<string> {
+  // Dexie wraps the browser's error.
+  if (error instanceof Error && 'inner' in error && error.inner)
+    return describeStorageError(error.inner, bytes)
   if (isQuotaError(error)) return describeFullStorage(bytes)
   const { name, message } =
     error instanceof Error || error instanceof DOMException
@@ -130,5 +133,5 @@ async function describeFullStorage(bytes: number | undefined): Promise<string> {
   // Without an estimate, the free space is NaN and is left out.
   if (freeBytes < (bytes ?? Number.POSITIVE_INFINITY)) sizes.push(`${formatBytes(freeBytes)} free`)
   const sizesText = sizes.join(', ')
-  return `the browser has no more room for this page${sizesText && ` (${sizesText})`}. Delete runs in the “Runs” view, or free space on the disk`
+  return `the browser has no more room for this page${sizesText && ` (${sizesText})`}. Delete runs for good in the “Runs” view, or free space on the disk`
 }

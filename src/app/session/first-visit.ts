@@ -4,11 +4,12 @@
  */
 
 import { getDataTraits, logIgnored } from '../../engine/index.ts'
+import { withStorageTimeout } from '../base/database.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { browserStorage, canStoreData, tabStorage } from '../base/storage.ts'
 import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
-import { loadRecording, loadStoredRuns, useStoredRuns } from '../lab/past-runs/stored-runs.ts'
+import { loadNewestRun, loadRecording, loadStoredRun } from '../lab/past-runs/stored-runs.ts'
 import { isStartPageUrl } from '../lab/room/open-tab.ts'
 import {
   isInitialDraft,
@@ -63,7 +64,8 @@ export async function showInitialScreen(pageUrl: URL): Promise<void> {
         browserStorage.setItem(HAS_TRAINED_KEY, 'true')
     })
   const lastShownId = tabStorage.getItem(LAST_SHOWN_RUN_KEY)
-  const storedRuns = await loadStoredRuns()
+  const loadingRuns = loadInitialRuns(lastShownId)
+  const initialRuns = await withStorageTimeout(loadingRuns).catch(() => null)
   useLab.subscribe(({ run }, previousState) => {
     if (run?.id === previousState.run?.id) return
     if (run) tabStorage.setItem(LAST_SHOWN_RUN_KEY, run.id)
@@ -73,29 +75,28 @@ export async function showInitialScreen(pageUrl: URL): Promise<void> {
   const isPlainUrl =
     !['room', 'secret', 'lesson', 'sweep'].some((name) => fragment.has(name)) &&
     pageUrl.search === ''
-  const restoreFromRuns = (storedRuns: readonly ArchivedRun[]) => {
-    const lastShownRun = storedRuns.find(({ id }) => id === lastShownId)
+  const restoreFromRuns = ({ newestRun, lastShownRun }: InitialRuns) => {
     // A run with user data is not reopened, because its room opens a screen of its own for that.
     if (lastShownRun && getDataTraits(lastShownRun.config).isLoadable)
       reopenRecording(lastShownRun, { onlyIfAlone: isPlainUrl })
-    if (isPlainUrl && storedRuns.length > 0)
-      startFromLastRun(storedRuns[0], lastShownRun !== undefined)
-    return lastShownRun
+    if (isPlainUrl && newestRun) startFromLastRun(newestRun, lastShownRun !== undefined)
   }
-  const lastShownRun = restoreFromRuns(storedRuns)
-  onRunsListedLate((lateRuns) => {
-    const { run, screen, draft } = useLab.getState()
-    if (run || screen === 'front') return
-    const isUntouched = isInitialDraft(draft)
-    restoreFromRuns(lateRuns)
-    if (isUntouched) simulateWhileAlone()
-  })
+  if (initialRuns) restoreFromRuns(initialRuns)
+  else
+    void loadingRuns.then((lateRuns) => {
+      const { run, screen, draft } = useLab.getState()
+      if (run || screen === 'front') return
+      const isUntouched = isInitialDraft(draft)
+      restoreFromRuns(lateRuns)
+      if (isUntouched) simulateWhileAlone()
+    })
   const { draft, lesson } = useLab.getState()
   // A link with a custom update rule opens the view that shows the rule.
-  if (!lastShownRun && !lesson && draft['algorithm.id'] === 'own-rule') showView('method')
+  if (!initialRuns?.lastShownRun && !lesson && draft['algorithm.id'] === 'own-rule')
+    showView('method')
   if (!isPlainUrl) return
   simulateWhileAlone()
-  isLaterVisit = hasTrained || storedRuns.length > 0
+  isLaterVisit = hasTrained || initialRuns?.newestRun !== undefined
   if (isLaterVisit) return
   // A browser that stores nothing would show the start page at each visit.
   if (canStoreData() && !isPaperUrl(pageUrl)) showScreen('front')
@@ -120,17 +121,20 @@ function showExampleOnDashboard(): void {
   })
 }
 
-/**
- * Calls `onRuns` once the browser has listed the stored runs, but only if that has not happened
- * yet.
- */
-function onRunsListedLate(onRuns: (runs: readonly ArchivedRun[]) => void): void {
-  if (useStoredRuns.getState().runs) return
-  const unsubscribe = useStoredRuns.subscribe(({ runs }) => {
-    if (!runs) return
-    unsubscribe()
-    onRuns(runs)
-  })
+interface InitialRuns {
+  newestRun?: ArchivedRun
+  lastShownRun?: ArchivedRun
+}
+
+/** Reads only the runs that the page may open with, because the list of all may be long. */
+async function loadInitialRuns(lastShownId: string | null): Promise<InitialRuns> {
+  try {
+    const lastShownRun = lastShownId === null ? undefined : await loadStoredRun(lastShownId)
+    return { newestRun: await loadNewestRun(), lastShownRun }
+  } catch (error) {
+    logIgnored('storage', 'listing stored runs')(error)
+    return {}
+  }
 }
 
 /**

@@ -32,7 +32,8 @@ import { setCores } from '../lab/page-actions.ts'
 import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/auto-store.ts'
 import { listenForContinuations } from '../lab/past-runs/continue-in-tabs.ts'
 import { watchInterruptedRuns } from '../lab/past-runs/interrupted.ts'
-import { releaseIntactLock, watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
+import { watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
+import { watchStoredRuns } from '../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { addInsight } from '../lab/predictions/insight-store.ts'
 import { monitorConnections } from '../lab/room/connections.ts'
@@ -78,6 +79,8 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   switchToCifarWhenReady(address)
   watchDatasets(address)
   await showInitialScreen(address)
+  // The list of runs may be long, so the first screen does not wait for it.
+  void watchStoredRuns()
 
   const trainingThread = startTrainingThread(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
@@ -135,6 +138,7 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
   useLab.setState({ draft, simulated: true, urlProblems: problems, settingsNotes: notes })
   logPageEvents()
   // Runs are stored even here, in memory, because lessons compare them.
+  void watchStoredRuns()
   storeRunsAutomatically()
   const trainingThread = startTrainingThread(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
@@ -219,8 +223,6 @@ function startTrainingThread(getTab: () => Tab): PageWorker {
     onEvent: (event) => handleWorkerEvent(event, getTab()),
     onDeath(message, wasReplaced) {
       addToLog(wasReplaced ? 'warning' : 'error', message)
-      /** The lock tells other tabs that this tab's worker is intact, which is no longer true. */
-      releaseIntactLock()
       const { coordinator } = getTab()
       const runId = coordinator.getState().run?.id
       if (wasReplaced) coordinator.onWorkerReplaced()

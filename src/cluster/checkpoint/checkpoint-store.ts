@@ -2,8 +2,8 @@
  * Where a browser keeps the checkpoints from which interrupted runs continue. Simulations and runs
  * in tabs write theirs in different ways, but are found, loaded and deleted alike, by one rule:
  *
- * Something stored is deleted only when something at least as complete has taken its place, when
- * the user asks, or when its stated time has passed.
+ * Something stored is deleted only when something at least as complete has taken its place, or when
+ * the user asks.
  */
 
 import type { SavedWorkers } from '../simulation/types.ts'

@@ -161,10 +161,10 @@ it('a run that ends while it is being stored is not taken for one that the brows
 })
 
 it.each([
-  ['is stopped', () => Promise.resolve(false), 0],
-  ['fails', () => Promise.reject(new Error('the GPU is gone')), 1],
-  ['finishes', () => Promise.resolve(true), 1],
-])('a run that %s leaves as many checkpoints as are still needed', async (_, run, count) => {
+  ['is stopped', () => Promise.resolve(false)],
+  ['fails', () => Promise.reject(new Error('the GPU is gone'))],
+  ['finishes', () => Promise.resolve(true)],
+])('a run that %s leaves its checkpoint', async (_, run) => {
   const { store, files } = memoryStore()
   files.set(2, new Blob())
   const { simulation } = endless(expect.unreachable)
@@ -173,5 +173,5 @@ it.each([
   await Promise.allSettled([
     new StoredSimulation({ ...simulation, run }, about, store, listener).run(),
   ])
-  expect(files.size).toBe(count)
+  expect(files.size).toBe(1)
 })

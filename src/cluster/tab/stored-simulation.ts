@@ -3,7 +3,7 @@
  * The format is that of a checkpoint, but without metrics, which the page stores itself.
  */
 
-import { getErrorMessage, logIgnored, type RunConfig } from '../../engine/index.ts'
+import { getErrorMessage, type RunConfig } from '../../engine/index.ts'
 import { streamCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
@@ -57,20 +57,6 @@ export class StoredSimulation extends Checkpointing {
     private readonly listener: Listener,
   ) {
     super(simulation, (workers) => this.store(workers[Symbol.asyncIterator]()))
-  }
-
-  /**
-   * Trains, and deletes the checkpoints if the user stops the run. They are kept after a failure,
-   * so that the run can continue. They are also kept after the end, until the page has stored the
-   * results.
-   */
-  override async run(): Promise<boolean> {
-    const hasFinished = await super.run()
-    if (!hasFinished)
-      await this.checkpoints
-        .delete(this.runInfo.run)
-        .catch(logIgnored('storage', 'deleting checkpoints'))
-    return hasFinished
   }
 
   override disableSaving(): void {

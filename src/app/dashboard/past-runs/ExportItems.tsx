@@ -35,13 +35,22 @@ interface ExportItemsProps {
   /** Called when a format is chosen. If it rejects, the error is logged for the user. */
   loadRun(): Promise<Exportable>
   model?: SlotProps['modelExports']['model']
+  /** Gets the model for a ZIP file that is chosen before `model` is there. */
+  loadModel?(): Promise<TrainedModel | null>
   /** the worker whose model it is, if the run has personalized models */
   owner?: string
   /** further items, which are listed under “More”, ahead of the file formats */
   children?: ReactNode
 }
 
-export function ExportItems({ getRun, loadRun, model = null, owner, children }: ExportItemsProps) {
+export function ExportItems({
+  getRun,
+  loadRun,
+  model = null,
+  loadModel,
+  owner,
+  children,
+}: ExportItemsProps) {
   const [{ config }] = useState(getRun)
   const [showsMore, setShowsMore] = useState(false)
   const chartTitles = listCharts(
@@ -68,7 +77,7 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
   const saveEverything = () =>
     save(async (exportable, name) => {
       const writers = await import('./export-files.ts')
-      return writers.saveZip(exportable, name, model?.trained)
+      return writers.saveZip(exportable, name, model?.trained ?? (await loadModel?.()))
     })
   return (
     <>

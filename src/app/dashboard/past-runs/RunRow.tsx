@@ -5,8 +5,9 @@
 
 import { ActionIcon, Group, Menu, Tooltip } from '@mantine/core'
 import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-react'
-import { useState } from 'react'
-import { getErrorMessage } from '../../../engine/index.ts'
+import { type MouseEvent, useEffect, useState } from 'react'
+import type { TrainedModel } from '../../../engine/index.ts'
+import { buildRunFileName } from '../../base/download.ts'
 import { formatCount, formatDateTime } from '../../base/format.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
@@ -15,16 +16,11 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { getTypedKey } from '../../base/widgets/typed-key.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
 import { openAndPlayReplay } from '../../lab/past-runs/replay.ts'
-import { useRunsWithModel } from '../../lab/past-runs/stored-models.ts'
-import {
-  deleteRunWithUndo,
-  loadMetrics,
-  loadRecording,
-  renameRun,
-} from '../../lab/past-runs/stored-runs.ts'
+import { loadTrainedModel } from '../../lab/past-runs/stored-model.ts'
+import { loadMetrics, loadRecording, renameRun } from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
-import { addToLog, useLab } from '../../lab/store.ts'
+import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { describeFinalTestSample, describeTrainingPart } from '../../record/data-sizes.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
@@ -33,9 +29,17 @@ import { openWithProgress } from '../../record/past-runs/opening.ts'
 import { RunLineSample } from '../../record/past-runs/RunLineSample.tsx'
 import { formatRunScore } from '../../record/past-runs/stored-run.ts'
 import { ExportItems } from './ExportItems.tsx'
+import { isRepeatedClick, logFailure } from './run-actions.ts'
 
-/** @param difference what sets the run's settings apart from those of the other listed runs */
-export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
+interface RunRowProps {
+  run: ArchivedRun
+  /** what sets the run's settings apart from those of the other listed runs */
+  difference?: string
+  hasCheckpoint: boolean
+  onDelete(): void
+}
+
+export function RunRow({ run, difference, hasCheckpoint, onDelete }: RunRowProps) {
   const {
     name,
     endedAtMs,
@@ -55,8 +59,8 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
   if (simulated) facts.push(pageTexts.simulated)
   if (results.workersChanged || workers.some(({ lost }) => lost))
     facts.push(chartTexts.runs.workersChanged)
-  const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
-  if (hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
+  if (run.hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
+  if (hasCheckpoint) facts.push(pastRunTexts.storedRuns.hasCheckpoint)
   // The store's `earlierRuns` are the stored runs that are drawn in the charts for comparison, so
   // only those have a line style.
   const lineStyle = useLab(
@@ -83,7 +87,7 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
         {formatMegabytes(results.sentBytes)}
       </td>
       <td>
-        <RunButtons run={run} />
+        <RunButtons run={run} onDelete={onDelete} />
       </td>
     </tr>
   )
@@ -102,7 +106,7 @@ function RunName({ run: { id, name } }: { run: ArchivedRun }) {
   const commitName = () => {
     const newName = typedName.trim()
     if (newName === '' || newName === name) setTypedName(name)
-    else void renameRun(id, newName)
+    else logFailure(renameRun(id, newName))
   }
   return (
     <input
@@ -123,7 +127,7 @@ function RunName({ run: { id, name } }: { run: ArchivedRun }) {
   )
 }
 
-function RunButtons({ run }: { run: ArchivedRun }) {
+function RunButtons({ run, onDelete }: Pick<RunRowProps, 'run' | 'onDelete'>) {
   const { id, name } = run
   const isRunActive = useLab((state) => isActive(state.run))
   const isOnScreen = useLab((state) => state.run?.id === id)
@@ -167,19 +171,31 @@ function RunButtons({ run }: { run: ArchivedRun }) {
           </ActionIcon>
         </Menu.Target>
         <Menu.Dropdown>
-          <ExportItems
-            getRun={() => run}
-            loadRun={async () => ({ run, metrics: await loadMetrics(run) })}
-          />
+          <StoredRunExports run={run} />
         </Menu.Dropdown>
       </Menu>
       <RunAction
         label={pastRunTexts.storedRuns.delete(name)}
-        onClick={() => logFailure(deleteRunWithUndo(run))}
+        onClick={(event) => !isRepeatedClick(event) && onDelete()}
       >
         <Trash2Icon size={15} />
       </RunAction>
     </Group>
+  )
+}
+
+/** The items of a run's export menu. Its model is loaded when the menu opens. */
+function StoredRunExports({ run }: { run: ArchivedRun }) {
+  const [trained, setTrained] = useState<TrainedModel | null>(null)
+  useEffect(() => logFailure(loadTrainedModel(run).then(setTrained)), [run])
+  const name = buildRunFileName(run.name, run.endedAtMs)
+  return (
+    <ExportItems
+      getRun={() => run}
+      loadRun={async () => ({ run, metrics: await loadMetrics(run) })}
+      loadModel={() => loadTrainedModel(run)}
+      model={trained && { name, trained }}
+    />
   )
 }
 
@@ -188,7 +204,7 @@ interface ActionProps {
   disabled?: boolean
   /** set for a button that switches something on and off */
   pressed?: boolean
-  onClick(): void
+  onClick(event: MouseEvent): void
   children: React.ReactNode
 }
 
@@ -204,15 +220,10 @@ export function RunAction({ label, disabled = false, pressed, onClick, children 
         aria-pressed={pressed}
         aria-disabled={disabled}
         data-disabled={disabled || undefined}
-        onClick={() => !disabled && onClick()}
+        onClick={(event) => !disabled && onClick(event)}
       >
         {children}
       </ActionIcon>
     </Tooltip>
   )
-}
-
-/** Logs a failure for the user. */
-function logFailure(task: Promise<void>): void {
-  task.catch((error: unknown) => addToLog('warning', getErrorMessage(error)))
 }

@@ -7,20 +7,21 @@ import { useMemo, useState } from 'react'
 import { nameByDifferences } from '../../record/past-runs/difference.ts'
 import './runs.css'
 import { Button, FileButton, Group, Stack, Tooltip } from '@mantine/core'
+import { useLiveQuery } from 'dexie-react-hooks'
 import { FileUpIcon } from 'lucide-react'
-import { type ReactNode, useEffect, useRef } from 'react'
+import { type ReactNode, useRef } from 'react'
+import { isEmbedded } from '../../base/embedded.ts'
 import { isStorageEvictedAfterAWeek } from '../../base/storage.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { SectionBoundary } from '../../base/widgets/SectionBoundary.tsx'
-import {
-  deleteRunWithUndo,
-  refreshStoredRuns,
-  restoreDeletedRun,
-  useStoredRuns,
-} from '../../lab/past-runs/stored-runs.ts'
+import { useStorageRefusal } from '../../lab/past-runs/open-archive.ts'
+import { moveRunToTrash, restoreRun, useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
+import { listRunsWithCheckpoint } from '../../record/database/checkpoints.ts'
 import { OtherAddress } from './OtherAddress.tsx'
 import { RunRow } from './RunRow.tsx'
+import { isRepeatedClick, logFailure } from './run-actions.ts'
+import { Trash } from './Trash.tsx'
 
 /** The number of runs that are listed at first, and added by each click on “more”. */
 const PAGE_SIZE = 40
@@ -30,11 +31,18 @@ interface OpenFileProps {
   onOpen(file: File): void
 }
 
-export function Runs({ onOpen }: OpenFileProps) {
-  // Other tabs of this browser add their runs to the same list.
-  useEffect(() => void refreshStoredRuns(), [])
+export default function Runs({ onOpen }: OpenFileProps) {
   const runs = useStoredRuns((state) => state.runs)
-  const storageError = useStoredRuns((state) => state.refusal)
+  const storageError = useStorageRefusal()
+  // The query fails if the browser blocks storage.
+  const idsWithCheckpoint = useLiveQuery(() =>
+    isEmbedded ? null : listRunsWithCheckpoint().catch(() => null),
+  )
+  const [deletedId, setDeletedId] = useState<string | null>(null)
+  const deleteRun = (id: string) => {
+    setDeletedId(id)
+    logFailure(moveRunToTrash(id))
+  }
   const [listedCount, setListedCount] = useState(PAGE_SIZE)
   const listedRuns = useMemo(() => runs?.slice(0, listedCount) ?? [], [runs, listedCount])
   // For each run, the settings in which it differs from the others, such as "GT-DSUM, Seed 43".
@@ -53,7 +61,7 @@ export function Runs({ onOpen }: OpenFileProps) {
         {!storageError && runs && runs.length > 0 && isStorageEvictedAfterAWeek() && (
           <p className="dim">{pastRunTexts.storedRuns.mayBeEvicted}</p>
         )}
-        <UndoDelete />
+        <UndoDelete runId={deletedId} />
         {runs && runs.length > 0 ? (
           <table className="run-table">
             <thead>
@@ -81,11 +89,16 @@ export function Runs({ onOpen }: OpenFileProps) {
                   name={run.name}
                   recovery={{
                     label: pastRunTexts.storedRuns.delete(run.name),
-                    onClick: () => void deleteRunWithUndo(run),
+                    onClick: () => deleteRun(run.id),
                   }}
                   wrapError={wrapInRow}
                 >
-                  <RunRow run={run} difference={distinguishingTexts[i]} />
+                  <RunRow
+                    run={run}
+                    difference={distinguishingTexts[i]}
+                    hasCheckpoint={idsWithCheckpoint?.has(run.id) ?? false}
+                    onDelete={() => deleteRun(run.id)}
+                  />
                 </SectionBoundary>
               ))}
             </tbody>
@@ -100,6 +113,7 @@ export function Runs({ onOpen }: OpenFileProps) {
             {pastRunTexts.storedRuns.more(runs.length - listedCount)}
           </Button>
         )}
+        <Trash />
         <OtherAddress />
       </Card>
     </Stack>
@@ -157,19 +171,19 @@ function OpenButton({ onOpen }: OpenFileProps) {
  * Offers to restore the run that was deleted last. The button takes the focus, because the delete
  * button is gone.
  */
-function UndoDelete() {
-  const deletion = useStoredRuns((state) => state.deleted)
+function UndoDelete({ runId }: { runId: string | null }) {
+  const deletedRun = useStoredRuns(({ trash }) => trash.find(({ id }) => id === runId))
   return (
     <div role="status">
-      {deletion && (
+      {deletedRun && (
         <Group gap={10} py={6}>
-          {pastRunTexts.storedRuns.deleted(deletion.run.name)}
+          {pastRunTexts.storedRuns.deleted(deletedRun.name)}
           <Button
-            key={deletion.run.id}
+            key={deletedRun.id}
             size="compact-xs"
             variant="light"
             autoFocus
-            onClick={() => void restoreDeletedRun()}
+            onClick={(event) => !isRepeatedClick(event) && logFailure(restoreRun(deletedRun.id))}
           >
             {pastRunTexts.storedRuns.undo}
           </Button>

@@ -33,7 +33,7 @@ export const saveTensorBoardEvents = ({ run, metrics }: Exportable, name: string
 export async function saveZip(
   { run, metrics }: Exportable,
   name: string,
-  trainedModel?: TrainedModel,
+  trainedModel?: TrainedModel | null,
 ): Promise<void> {
   const events = metrics.sortedEvents()
   const contentsByName = {

@@ -3,18 +3,21 @@
  * the sample predictions and generated texts that are stored with its metrics.
  */
 
-import { logIgnored } from '../../../engine/index.ts'
-import { isEmbedded } from '../../base/embedded.ts'
+import { getDataTraits, logIgnored } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { requestPersistentStorage } from '../../base/storage.ts'
 import { findStepReportedByAll, listLastSteps } from '../../record/past-runs/put-run.ts'
 import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
-import { findInsight, useInsight } from '../predictions/insight-store.ts'
+import {
+  findInsight,
+  findModels,
+  type ShownModels,
+  useInsight,
+} from '../predictions/insight-store.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
-import { deleteCheckpoints, hasFinalResult } from './retention.ts'
+import { getArchive } from './open-archive.ts'
 import { stashRun } from './stashed-run.ts'
-import { storeFinalModels } from './stored-models.ts'
-import { refreshStoredRuns, storeRun, wasStorageRefused } from './stored-runs.ts'
+import { storeRun } from './stored-runs.ts'
 
 /**
  * How long to wait for the metrics of other tabs. They arrive late, because the room's host relays
@@ -45,12 +48,14 @@ export async function storeRunUnderWay(id: string, step: number): Promise<void> 
     .catch(logIgnored('storage', 'storing a run under way'))
 }
 
-/** Deletes the checkpoints of a run that has ended, once its metrics and its model are stored. */
-async function deleteCheckpointsOnceStored(run: ShownRun, record: StoredRun): Promise<void> {
-  const modelWrite = run.phase === 'finished' ? storeFinalModels(run) : undefined
-  await Promise.all([lastWrite, modelWrite])
-  if (hasFinalResult(record) && !wasStorageRefused(run.id) && !isEmbedded)
-    await deleteCheckpoints(run.id)
+/**
+ * Returns the models of a finished run's last step. A model trained on the user's own data is not
+ * stored, because it would outlive that data.
+ */
+function findModelsToStore({ id, phase, config }: ShownRun): ShownModels | undefined {
+  if (phase !== 'finished' || getDataTraits(config).isPrivate) return undefined
+  const models = findModels(id)
+  return models?.step === config.steps ? models : undefined
 }
 
 /**
@@ -59,36 +64,36 @@ async function deleteCheckpointsOnceStored(run: ShownRun, record: StoredRun): Pr
  * page. Returns a function that stops this.
  */
 export function storeRunsAutomatically(): () => void {
-  void refreshStoredRuns()
   /** the last run that has ended, until it is stored */
   let unstoredRun: { record: StoredRun; metrics: LabState['metrics'] } | null = null
   let storedVersion = ''
   // `version` tells whether anything has changed since the last write.
   const storeIfChanged = () => {
     const { run, metrics, room, replay } = useLab.getState()
-    if (replay || !run || metrics.isEmpty) return
+    if (replay || !run) return
+    // The server that has the database's code may be gone by the end of the run.
+    void getArchive()
+    if (metrics.isEmpty) return
     const isUnderWay: boolean = isActive(run)
     if (isUnderWay && run.simulation?.storedStep === undefined) return
     const insight = findInsight(run.id)
-    // A run under way is stored again at each new checkpoint, and an ended run when more metrics
-    // or generated texts have arrived.
+    const models = findModelsToStore(run)
+    // A run under way is stored again at each new checkpoint, and an ended run when more metrics,
+    // generated texts or its models have arrived.
     const checkpointStep = run.simulation?.storedStep
-    const resultCounts = [metrics.receivedEventCount, insight?.texts?.length]
+    const resultCounts = [metrics.receivedEventCount, insight?.texts?.length, models?.step]
     const version = JSON.stringify([run.id, isUnderWay ? checkpointStep : resultCounts])
     if (version === storedVersion) return
     storedVersion = version
     const record = toStoredRun(run, metrics, room, Date.now())
     if (!isUnderWay) unstoredRun = { record, metrics }
     lastWrite = lastWrite
-      .then(() => storeRun(record, metrics, insight))
+      .then(() => storeRun(record, metrics, insight, models))
       .catch(logIgnored('storage', 'storing a run'))
       .then(() => {
         if (unstoredRun?.record === record) unstoredRun = null
       })
     if (isUnderWay) return
-    deleteCheckpointsOnceStored(run, record).catch(
-      logIgnored('storage', 'replacing checkpoints by the stored run'),
-    )
     // Persistent storage is requested only after a run, because the browser may show a prompt. The
     // request is not chained into `lastWrite`, so later writes do not wait for the user's answer.
     lastWrite

@@ -15,16 +15,9 @@ import { computeRunFigures } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
 import { openDashboardTab } from '../room/open-tab.ts'
 import { addToLog, type LabState, useLab, waitForState } from '../store.ts'
-import { simulationCheckpoints } from '../threads/checkpoint-store.ts'
-import { commonCheckpoints, moveCommonCheckpoint } from '../threads/common-checkpoint-store.ts'
 import { truncateMetrics, useInterruptedRun } from './interrupted.ts'
-import {
-  loadRecording,
-  purgeRun,
-  refreshStoredRuns,
-  storeRun,
-  wasStorageRefused,
-} from './stored-runs.ts'
+import { loadDatabase, wasStorageRefused } from './open-archive.ts'
+import { loadRecording, storeRun } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 const CHANNEL_NAME = 'tabswarm-continue'
@@ -120,15 +113,13 @@ export async function continueAsHost(
     if (!runId) return
     const notice = pastRunTexts.checkpoint.opened(run.name, formatStep(run.config, step))
     broadcast({ type: 'continued', notice })
-    // The continued run has a new id. Store its record first, then move the checkpoint to it, and
-    // delete the old run last. That way, a crash at any moment leaves the checkpoint with a stored
-    // run.
-    const record = { ...run, id: runId, wasUnderWay: true, figures: computeRunFigures(metrics) }
+    // The continued run has a new id. Its record is stored first, so that a crash at any moment
+    // leaves the checkpoint with a stored run.
+    const figures = computeRunFigures(metrics)
+    const record = { ...run, id: runId, wasUnderWay: true, wasStopped: false, figures }
     await storeRun(record, metrics, recording.insight)
-    if (wasStorageRefused(runId)) return
-    await moveCommonCheckpoint(run.id, step, runId)
-    await purgeRun(run.id)
-    await refreshStoredRuns()
+    const { replaceContinuedRun } = await loadDatabase()
+    if (!wasStorageRefused(runId)) await replaceContinuedRun(run.id, step, runId)
   } finally {
     releaseLock()
   }
@@ -148,11 +139,13 @@ export async function convertToSimulation(interrupted: InterruptedRun): Promise<
     metrics: 0,
   })
   const file = { run: runId, step: interrupted.step, bytes: estimateBytes(workers) }
+  const { simulationCheckpoints, commonCheckpoints } = await loadDatabase()
   await simulationCheckpoints.write(file, pieces)
   await commonCheckpoints.delete(runId)
 }
 
 async function loadWorkers({ run, step }: InterruptedRun) {
+  const { commonCheckpoints } = await loadDatabase()
   const workers = await commonCheckpoints.load(run.id, step)
   if (workers?.length !== run.config.workers)
     throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)

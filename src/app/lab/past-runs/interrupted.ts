@@ -1,25 +1,20 @@
 /*
- * Finds interrupted runs. A run is interrupted when its pages are closed, crash, or are discarded
- * by the browser to free memory. Its checkpoints and metrics up to that moment are in the browser's
- * storage, so the next page offers to continue it. A tab that trains a run holds a Web Lock for it.
+ * Finds interrupted runs. A run is interrupted when it is stopped, or when its pages are closed,
+ * crash, or are discarded by the browser to free memory. Its checkpoints and metrics up to then are
+ * stored, so the page offers to continue it. A tab that trains a run holds a Web Lock for it.
  */
 
 import { create } from 'zustand'
 import { getLockManager, isRunIdle } from '../../base/locks.ts'
+import { isActive } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { findStepReportedByAll } from '../../record/past-runs/put-run.ts'
-import type { StoredRun } from '../../record/past-runs/stored-run.ts'
+import { hasFinalResult, type StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
-import { commonCheckpoints } from '../threads/common-checkpoint-store.ts'
-import {
-  checkpointStores,
-  deleteCheckpoints,
-  expireOrphans,
-  hasExpired,
-  hasFinalResult,
-} from './retention.ts'
-import { refreshStoredRuns, useStoredRuns, wasStorageRefused } from './stored-runs.ts'
+import { waitUntilRunsStored } from './auto-store.ts'
+import { getArchive, hasArchive, loadDatabase, wasStorageRefused } from './open-archive.ts'
+import { loadNewestRun, loadRecord, useStoredRuns } from './stored-runs.ts'
 
 /** The run that the page offers to continue. */
 export const useInterruptedRun = create<{ interrupted: InterruptedRun | null }>()(() => ({
@@ -29,65 +24,76 @@ export const useInterruptedRun = create<{ interrupted: InterruptedRun | null }>(
 const ASSUME_IDLE_AFTER_MS = 60_000
 
 /**
- * Looks for interrupted runs at three moments: now, whenever a simulation has failed, and whenever
- * the user returns to this tab, since another tab may have continued a run meanwhile.
+ * Looks for interrupted runs now, when the run on screen ends or changes, when a run is added or
+ * deleted, and when the user returns to this tab, since another may have continued a run meanwhile.
  */
 export function watchInterruptedRuns(): void {
-  useLab.subscribe(({ run }, previousState) => {
-    if (run?.simulation && run.phase === 'failed' && previousState.run?.phase !== 'failed')
-      refreshInterruptedOffer()
+  useLab.subscribe(({ run }, { run: previousRun }) => {
+    const hasChanged = run?.id !== previousRun?.id || run?.phase !== previousRun?.phase
+    if (hasChanged && !isActive(run)) refreshInterruptedOffer()
+  })
+  useStoredRuns.subscribe(({ runs }, previous) => {
+    if (previous.runs && runs?.length !== previous.runs.length) refreshInterruptedOffer()
   })
   document.addEventListener('visibilitychange', () => !document.hidden && refreshInterruptedOffer())
   refreshInterruptedOffer()
 }
 
-export function refreshInterruptedOffer(): void {
-  offerNewestInterruptedRun().catch(() => useInterruptedRun.setState({ interrupted: null }))
-}
+let latestSearch: Promise<InterruptedRun | null> | null = null
 
-/** Offers the newest interrupted run. Rejects if the browser blocks storage. */
-export async function offerNewestInterruptedRun(): Promise<void> {
-  const [newest = null] = await listInterruptedRuns()
-  useInterruptedRun.setState({ interrupted: newest })
+export function refreshInterruptedOffer(): void {
+  // The search fails if the browser blocks storage.
+  const search = chooseRunToOffer().catch(() => null)
+  latestSearch = search
+  void search.then((interrupted) => {
+    if (search === latestSearch) useInterruptedRun.setState({ interrupted })
+  })
 }
 
 /**
- * Returns the runs that can continue, newest first. Deletes the checkpoints that are no longer
- * needed. An orphan is a run that has checkpoints but no stored record.
+ * Prefers the run on screen. A stopped run that the user has left behind for a newer one is offered
+ * only there, when it is opened under "Runs".
+ */
+async function chooseRunToOffer(): Promise<InterruptedRun | null> {
+  const candidates = await listInterruptedRuns()
+  if (candidates.length === 0) return null
+  const newestId = (await loadNewestRun())?.id
+  const shownId = useLab.getState().run?.id
+  return (
+    candidates.find(({ run }) => run.id === shownId) ??
+    candidates.find(({ run }) => !run.wasStopped || run.id === newestId) ??
+    null
+  )
+}
+
+/**
+ * Returns the runs that can continue, newest first. Deletes the checkpoints that a result has
+ * replaced. Rejects if the browser blocks storage.
  */
 export async function listInterruptedRuns(): Promise<InterruptedRun[]> {
+  if (!(await hasArchive())) return []
+  // The checkpoints of earlier releases are there once the archive is open.
+  await getArchive()
+  const { simulationCheckpoints, commonCheckpoints } = await loadDatabase()
   const hasLocks = (await getLockManager()) !== null
   const interruptedRuns: InterruptedRun[] = []
-  const orphanIds: string[] = []
-  for (const store of checkpointStores)
+  for (const store of [simulationCheckpoints, commonCheckpoints])
     for (const id of await store.listRuns()) {
-      if (hasJustEnded(id) || !(await isRunIdle(id))) continue
-      // Another tab may have updated the run's record just before it released the lock, so read it
-      // anew.
-      await refreshStoredRuns()
-      const run = useStoredRuns.getState().runs?.find((storedRun) => storedRun.id === id)
-      if (!run) {
-        orphanIds.push(id)
+      if (!(await isRunIdle(id))) continue
+      // A tab updates the run's record when the run ends, so that is read last.
+      await waitUntilRunsStored()
+      const run = await loadRecord(id)
+      // Checkpoints without a record stay, because a newer release may have written that.
+      if (!run || run.deletedAtMs !== undefined) continue
+      if (!hasLocks && !run.wasStopped && !isProbablyIdle(run)) continue
+      if (hasFinalResult(run)) {
+        if (!wasStorageRefused(id)) await store.delete(id)
         continue
       }
-      if (!hasLocks && !isProbablyIdle(run)) continue
       const step = chooseCheckpointStep(await store.listWholeSteps(id, run.config.workers), run)
-      if (step !== null && !hasFinalResult(run) && !hasExpired(run.endedAtMs))
-        interruptedRuns.push({ run, step, wasInTabs: store === commonCheckpoints })
-      else if (!wasStorageRefused(id)) await store.delete(id)
+      if (step !== null) interruptedRuns.push({ run, step, wasInTabs: store === commonCheckpoints })
     }
-  await expireOrphans(orphanIds)
   return interruptedRuns.sort((a, b) => b.run.endedAtMs - a.run.endedAtMs)
-}
-
-/**
- * Whether this page has just finished or given up the run, so that its checkpoints are about to be
- * deleted.
- */
-function hasJustEnded(id: string): boolean {
-  const { run } = useLab.getState()
-  if (run?.id !== id) return false
-  return run.phase === 'finished' || (run.phase === 'stopped' && run.simulation !== null)
 }
 
 /**
@@ -119,8 +125,9 @@ function isProbablyIdle({ endedAtMs: storedAtMs }: StoredRun): boolean {
 
 /** Gives up the run that the page offers to continue, and offers the next one. */
 export async function discardInterrupted({ run }: InterruptedRun): Promise<void> {
+  const { deleteCheckpoints } = await loadDatabase()
   await deleteCheckpoints(run.id)
-  await offerNewestInterruptedRun()
+  refreshInterruptedOffer()
 }
 
 /** Returns a copy of the metrics that ends at `step`. */

@@ -3,6 +3,7 @@
  * predictions that were stored with its metrics.
  */
 
+import { logIgnored } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
@@ -14,7 +15,7 @@ import {
 import { type StoredRun, toReplayedRun, toRunEnd } from '../../record/past-runs/stored-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import { isUserDataScreen, type LabState, useLab } from '../store.ts'
-import { loadModels } from './stored-models.ts'
+import { loadModels } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 /**
@@ -54,7 +55,7 @@ export function openReplay(
 }
 
 async function addStoredModels(runId: string): Promise<void> {
-  const models = await loadModels(runId)
+  const models = await loadModels(runId).catch(logIgnored('storage', 'loading a model', null))
   const { replay } = useLab.getState()
   if (models && replay?.storedRun.id === runId) useLab.setState({ replay: { ...replay, models } })
 }

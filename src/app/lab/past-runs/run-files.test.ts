@@ -8,7 +8,7 @@ import { useOpening } from '../../record/past-runs/opening.ts'
 import { toMetricHeader, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { useLab } from '../store.ts'
 import { importRun, importSettings } from './run-files.ts'
-import { useStoredRuns } from './stored-runs.ts'
+import { loadStoredRuns } from './stored-runs.ts'
 
 beforeEach(() => useLab.setState(useLab.getInitialState()))
 // Other files of tests look at the same log.
@@ -23,7 +23,7 @@ function recording(id: string, broken = ''): File {
   return new File([formatMetricLines(toMetricHeader(run), events), broken], `${id}.jsonl`)
 }
 const onScreen = () => useLab.getState().run?.id
-const kept = () => useStoredRuns.getState().runs?.map(({ id }) => id) ?? []
+const kept = async () => (await loadStoredRuns()).map(({ id }) => id)
 
 it('shows a recording and keeps its run', async () => {
   const opening = importRun(recording('one'))
@@ -31,7 +31,7 @@ it('shows a recording and keeps its run', async () => {
   await opening
   expect(useOpening.getState().opening).toBeNull()
   expect(onScreen()).toBe('one')
-  expect(kept()).toContain('one')
+  expect(await kept()).toContain('one')
 })
 
 it('leaves everything as it was when that is canceled, when another file is opened instead, or when the file is broken', async () => {
@@ -42,7 +42,7 @@ it('leaves everything as it was when that is canceled, when another file is open
   const broken = importRun(recording('broken', '{"type":"step"}\n'))
   await Promise.all([overtaken, broken])
   expect(onScreen()).toBeUndefined()
-  expect(kept()).not.toEqual(
+  expect(await kept()).not.toEqual(
     expect.arrayContaining([expect.stringMatching(/canceled|overtaken|broken/)]),
   )
   expect(useLab.getState().notice?.text).toMatch(/^broken\.jsonl: line 2003: rank: got nothing; /)

@@ -33,7 +33,7 @@ import {
 import { changeWithUndo, leaveStartPage } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
 import { openAndPlayReplay } from './replay.ts'
-import { loadInsight, refreshStoredRuns, storeRun, useStoredRuns } from './stored-runs.ts'
+import { loadInsight, loadRecord, restoreRun, storeRun } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 export const isCheckpointFile = ({ name }: File) => /\.npz$/i.test(name)
@@ -98,8 +98,8 @@ export async function importRun(file: File): Promise<void> {
     )
     if (!metricsFile) return
     const { header, metrics, isTruncated } = metricsFile
-    await refreshStoredRuns()
-    const storedRun = useStoredRuns.getState().runs?.find(({ id }) => id === header.run)
+    const storedRun = await loadRecord(header.run)
+    if (storedRun?.deletedAtMs !== undefined) await restoreRun(storedRun.id)
     const run = storedRun ?? toImportedRun(header, metrics, file.lastModified)
     // Metrics files have no predictions, but a run that is stored already may have some.
     const storedPredictions = storedRun ? await loadInsight(storedRun) : null

@@ -49,7 +49,7 @@ export async function archiveStashedRun(archive: RunArchive): Promise<void> {
   const [stashedRun] = readArchivedRun(run)
   // The run cannot be read, so a newer release must have stashed it. Leave it for that release.
   if (!stashedRun) return
-  const archivedRun = (await archive.list()).find(({ id }) => id === stashedRun.id)
+  const archivedRun = await archive.get(stashedRun.id)
   if (!archivedRun || archivedRun.endedAtMs < stashedRun.endedAtMs) {
     const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, AS_LATIN1))]))
     await putRun(archive, stashedRun, metrics, null)

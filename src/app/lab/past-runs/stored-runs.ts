@@ -6,142 +6,112 @@
 import { create } from 'zustand'
 import { logIgnored } from '../../../engine/index.ts'
 import { withStorageTimeout } from '../../base/database.ts'
-import { isEmbedded } from '../../base/embedded.ts'
 import { queryLiveRuns } from '../../base/locks.ts'
-import { describeStorageError } from '../../base/storage.ts'
+import type { RunFiles, RunModels } from '../../record/database/schema.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import {
-  type ArchivedRun,
-  addMemoryFallback,
-  createMemoryArchive,
-  listRunsOverLimits,
-  openArchive,
-  type RunArchive,
-  type RunFiles,
-} from '../../record/past-runs/archive.ts'
+import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import {
   type EarlierExamples,
   listEarlierExamples,
-  moveEarlierExamples,
 } from '../../record/past-runs/earlier-examples.ts'
 import { readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
 import type { ReadOptions } from '../../record/past-runs/opening.ts'
 import { putRun } from '../../record/past-runs/put-run.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
-import type { ShownModels } from '../predictions/insight-store.ts'
-import { addToLog } from '../store.ts'
-import { deleteCheckpoints } from './retention.ts'
-import { archiveStashedRun } from './stashed-run.ts'
-import { deleteModels, loadModels, refreshRunsWithModel, storeModels } from './stored-models.ts'
+import { getArchive, hasArchive, waitForArchive, warnNotStored } from './open-archive.ts'
 import { pastRunTexts } from './texts.ts'
 
-interface StoredRunsState {
-  /** newest first; null until they have been read */
+interface StoredRuns {
+  /** the runs that have ended, newest first; null until they have been read */
   runs: readonly ArchivedRun[] | null
-  /** why the browser stores no runs; null if it does */
-  refusal: string | null
-  /** the run that was deleted last, which can be restored */
-  deleted: { run: ArchivedRun; files: RunFiles; models?: ShownModels } | null
+  /** the deleted runs that can be restored */
+  trash: readonly ArchivedRun[]
 }
 
-/** The list of stored runs, as the page shows it. */
-export const useStoredRuns = create<StoredRunsState>()(() => ({
-  runs: null,
-  refusal: null,
-  deleted: null,
-}))
+/** The result of the live query of all runs. Screens share it, because it may be long. */
+export const useStoredRuns = create<StoredRuns>()(() => ({ runs: null, trash: [] }))
 
-let archivePromise: Promise<RunArchive> | null = null
-
-/** Returns this browser's archive, or one in memory if the browser refuses to store anything. */
-function getArchive(): Promise<RunArchive> {
-  if (isEmbedded) archivePromise ??= Promise.resolve(createMemoryArchive())
-  archivePromise ??= openArchive().then(
-    async (archive) => {
-      // A page that closes stashes its run, because its write to the archive may not finish.
-      await archiveStashedRun(archive).catch(logIgnored('storage', 'archiving a stashed run'))
-      await moveEarlierExamples(archive).catch(logIgnored('storage', 'moving own examples'))
-      return addMemoryFallback(archive, warnNotStored)
-    },
-    (error: unknown) => {
-      void describeStorageError(error).then((refusal) => useStoredRuns.setState({ refusal }))
-      return createMemoryArchive()
-    },
-  )
-  return archivePromise
+/** Starts the live query, through which this page follows the changes of all tabs. */
+export async function watchStoredRuns(): Promise<void> {
+  const archive = await waitForArchive(() => useStoredRuns.setState({ runs: [] }))
+  let latestRuns: ArchivedRun[] | null = null
+  const showLatestRuns = async () => {
+    const isListed = await queryListedRuns()
+    if (!latestRuns) return
+    const trash = latestRuns.filter(({ deletedAtMs }) => deletedAtMs !== undefined)
+    useStoredRuns.setState({ runs: latestRuns.filter(isListed), trash })
+  }
+  archive.watch((runs) => {
+    latestRuns = runs
+    void showLatestRuns()
+  })
+  // The run of a tab that has been closed has ended without a change in the database.
+  document.addEventListener('visibilitychange', showLatestRuns)
 }
 
-/**
- * The runs that could not be stored. A run is written many times while it trains, and this set
- * ensures that the user is warned only once.
- */
-const unstoredRunIds = new Set<string>()
-
-export const wasStorageRefused = (id: string): boolean => unstoredRunIds.has(id)
-
-async function warnNotStored(
-  { id, name, packedBytes }: StoredRun & { packedBytes?: number },
-  error: unknown,
-): Promise<void> {
-  if (unstoredRunIds.has(id)) return
-  unstoredRunIds.add(id)
-  addToLog(
-    'warning',
-    pastRunTexts.storedRuns.notKept(name, await describeStorageError(error, packedBytes)),
-  )
-}
-
-/** Reads the list again, because other tabs of this browser add to it as well. */
-export async function refreshStoredRuns(): Promise<void> {
-  const { list } = await getArchive()
-  refreshRunsWithModel().catch(logIgnored('storage', 'listing stored models'))
-  // Runs are already stored while they train, but they are listed only after they have ended.
+/** Returns a function that says whether a run has ended, and is not in the trash. */
+async function queryListedRuns(): Promise<(run: ArchivedRun) => boolean> {
   const isRunLocked = await queryLiveRuns()
-  // `wasUnderWay` is set if the run was still training when it was stored.
-  const hasEnded = ({ id, simulated, wasUnderWay }: ArchivedRun) => {
+  return ({ id, simulated, wasUnderWay, deletedAtMs }) => {
     // A run of several tabs that was stored at its end is over, even if a slower tab still holds
     // the run's lock for a moment.
     const mayStillTrain = simulated || wasUnderWay
-    return !mayStillTrain || !isRunLocked(id)
+    return deletedAtMs === undefined && !(mayStillTrain && isRunLocked(id))
   }
-  useStoredRuns.setState({ runs: (await list()).filter(hasEnded) })
 }
 
 /**
- * Returns all stored runs, newest first. If the browser does not answer in time, returns those that
- * are already known.
+ * Returns all runs that have ended, newest first. If the browser does not answer in time, returns
+ * those that are already known.
  */
 export async function loadStoredRuns(): Promise<readonly ArchivedRun[]> {
-  await withStorageTimeout(refreshStoredRuns()).catch(logIgnored('storage', 'listing stored runs'))
-  return useStoredRuns.getState().runs ?? []
+  const listRuns = async () => (await (await getArchive()).list()).filter(await queryListedRuns())
+  const runs = await withStorageTimeout(listRuns()).catch(
+    logIgnored('storage', 'listing stored runs', null),
+  )
+  return runs ?? useStoredRuns.getState().runs ?? []
 }
 
-/**
- * Stores a run, or updates it with metrics that arrived later. A name that the user has given it
- * stays. Runs beyond the archive's limits are deleted, which is logged.
- */
+/** The very newest runs may still train, or be in the trash. */
+const NEWEST_RUN_CANDIDATES = 20
+
+/** Returns the run that has ended last, usually without reading the others. */
+export async function loadNewestRun(): Promise<ArchivedRun | undefined> {
+  if (!(await hasArchive())) return undefined
+  const archive = await getArchive()
+  const isListed = await queryListedRuns()
+  const newestRuns = await archive.list(NEWEST_RUN_CANDIDATES)
+  return newestRuns.find(isListed) ?? (await archive.list()).find(isListed)
+}
+
+/** Returns the record of a run, even if that still trains or is in the trash. */
+export const loadRecord = async (id: string): Promise<ArchivedRun | undefined> =>
+  (await getArchive()).get(id)
+
+/** Returns a run that has ended, unless it is in the trash. */
+export async function loadStoredRun(id: string): Promise<ArchivedRun | undefined> {
+  const run = await loadRecord(id)
+  return run && (await queryListedRuns())(run) ? run : undefined
+}
+
+/** Stores a run, or updates it with what arrived later. A name that the user has given it stays. */
 export async function storeRun(
   run: StoredRun,
   metrics: MetricsStore,
   insight: RecordedInsight | null,
+  models?: RunModels,
 ): Promise<void> {
   try {
-    const archive = await getArchive()
-    await putRun(archive, run, metrics, insight)
-    const evictedRuns = listRunsOverLimits(await archive.list())
-    for (const { id } of evictedRuns) await purgeRun(id)
-    if (evictedRuns.length > 0)
-      addToLog('warning', pastRunTexts.storedRuns.dropped(evictedRuns.map(({ name }) => name)))
+    await putRun(await getArchive(), run, metrics, insight, models)
   } catch (error) {
     void warnNotStored(run, error)
   }
-  await refreshStoredRuns()
 }
 
 /** Loads the user's examples that kept runs of earlier releases had, once they are moved. */
 export async function loadEarlierExamples(): Promise<EarlierExamples[]> {
-  await getArchive()
+  if (await hasArchive()) await getArchive()
   return listEarlierExamples()
 }
 
@@ -175,36 +145,17 @@ export const loadMetrics = async (run: ArchivedRun): Promise<MetricsStore> =>
 export const loadResults = async (run: ArchivedRun): Promise<MetricsStore> =>
   unpackResults((await loadRunFiles(run)).metrics)
 
-export async function renameRun(id: string, name: string): Promise<void> {
-  await (await getArchive()).rename(id, name)
-  await refreshStoredRuns()
-}
+export const loadModels = async (id: string): Promise<RunModels | undefined> =>
+  (await getArchive()).models(id)
 
-/**
- * Deletes a run for good. Its checkpoints are deleted too, because they cannot be resumed without
- * the run's record.
- */
-export async function purgeRun(id: string): Promise<void> {
-  await (await getArchive()).remove(id)
-  if (!isEmbedded) await deleteCheckpoints(id).catch(logIgnored('storage', 'deleting checkpoints'))
-}
+export const renameRun = async (id: string, name: string): Promise<void> =>
+  (await getArchive()).update(id, { name })
 
-/** Deletes a run. Its metrics and model can be restored until the next one is deleted. */
-export async function deleteRunWithUndo(run: ArchivedRun): Promise<void> {
-  const files = await (await getArchive()).files(run.id)
-  await purgeRun(run.id)
-  const models = await loadModels(run.id)
-  if (models) await deleteModels(run.id)
-  useStoredRuns.setState({ deleted: files ? { run, files, models } : null })
-  await refreshStoredRuns()
-}
+/** The run keeps its metrics, models and checkpoints while it is in the trash. */
+export const moveRunToTrash = async (id: string): Promise<void> =>
+  (await getArchive()).update(id, { deletedAtMs: Date.now() })
 
-/** Restores the run that was deleted last. */
-export async function restoreDeletedRun(): Promise<void> {
-  const { deleted } = useStoredRuns.getState()
-  if (!deleted) return
-  await (await getArchive()).put(deleted.run, deleted.files)
-  if (deleted.models) await storeModels(deleted.run.id, deleted.models)
-  useStoredRuns.setState({ deleted: null })
-  await refreshStoredRuns()
-}
+export const restoreRun = async (id: string): Promise<void> =>
+  (await getArchive()).update(id, { deletedAtMs: undefined })
+
+export const deleteRunForGood = async (id: string): Promise<void> => (await getArchive()).remove(id)

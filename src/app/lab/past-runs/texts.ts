@@ -7,10 +7,9 @@ import { formatCount } from '../../base/format.ts'
 export const pastRunTexts = {
   storedRuns: {
     hasModel: 'model kept',
-    modelNotKept: (reason: string) =>
-      `The model will be lost when this page closes, because ${reason}. “Export” saves it.`,
+    hasCheckpoint: 'checkpoint kept',
     title: 'Runs kept in this browser',
-    help: 'This browser keeps every run that ends on this page, with its metrics and predictions: the newest 300, up to 100 MB. Nothing is sent anywhere.',
+    help: 'This browser keeps every run that ends on this page, with its metrics, predictions and model, until you delete it. Nothing is sent anywhere.',
     import: 'Open run…',
     sweep: 'Results of a sweep',
     importHint:
@@ -46,12 +45,12 @@ export const pastRunTexts = {
       `“${name}” was never evaluated, so there is nothing to compare.`,
     export: (name: string) => `Export “${name}”`,
     delete: (name: string) => `Delete “${name}”`,
-    deleted: (name: string) => `Deleted “${name}”.`,
+    deleted: (name: string) => `Moved “${name}” to the trash.`,
     undo: 'Undo',
     compareVariants: (name: string) => `Compare “${name}” with other settings and seeds`,
     more: (count: number) => `Show older runs (${count})`,
-    dropped: (names: string[]) =>
-      `To make room, the oldest runs were deleted: ${names.map((name) => `“${name}”`).join(', ')}. Export runs that you want to keep.`,
+    notMoved: (reason: string) =>
+      `Some of what an earlier release has stored is not listed under “Runs” yet: ${reason}. It stays stored, and the next page tries again.`,
     notKept: (name: string, reason: string) =>
       `“${name}” could not be stored in this browser: ${reason}. Export it to keep it.`,
     gone: (name: string) => `Another tab has deleted the metrics of “${name}”.`,
@@ -61,13 +60,22 @@ export const pastRunTexts = {
     notMetrics: (file: string) => `${file} is not a recorded run. Choose a metrics.jsonl file.`,
     notImported: (file: string, reason: string) => `${file}: ${reason}`,
   },
+  trash: {
+    title: (count: number) => `Trash (${formatCount(count)})`,
+    help: (days: number) =>
+      `A deleted run can be restored for ${days} days, with its model and checkpoint.`,
+    restore: 'Restore',
+    restoreLabel: (name: string) => `Restore “${name}”`,
+    deleteForGood: 'Delete for good',
+    deleteForGoodLabel: (name: string) => `Delete for good “${name}”`,
+  },
   checkpoint: {
     save: 'Save checkpoint (.npz)',
     unsaveable:
       'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
     opened: (file: string, position: string) => `Continuing ${file} after ${position}.`,
   },
-  /** a simulated run that ended with its page */
+  /** a run that was stopped, or ended with its page */
   interrupted: {
     title: 'Interrupted run',
     text: (name: string, position: string, steps: number) =>

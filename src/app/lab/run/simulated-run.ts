@@ -10,12 +10,11 @@ import {
   type SimulatedWorkerState,
   type WorkerCommand,
 } from '../../../cluster/index.ts'
-import { isOnGpu, logIgnored, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
+import { isOnGpu, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
 import { takeRunLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { createSimulatedWorkers } from '../../record/cluster-view.ts'
 import type { InterruptedRun, SimulationControls, SimulationListener } from '../action-types.ts'
-import { deleteCheckpoints } from '../past-runs/retention.ts'
 import { pastRunTexts } from '../past-runs/texts.ts'
 import { addToLog } from '../store.ts'
 import type { PageWorker, WorkerRunEvent } from '../threads/page-worker.ts'
@@ -181,10 +180,6 @@ export class SimulatedRun implements SimulationControls {
 
   stop(): void {
     this.page.trainingThread.post({ type: 'stop' })
-    // The training thread deletes the checkpoints of a stopped run, but only if training has begun.
-    // Before that, they are deleted here.
-    if (this.state?.phase === 'preparing')
-      void deleteCheckpoints(this.state.id).catch(logIgnored('storage', 'deleting checkpoints'))
     this.updateState({
       phase: 'stopped',
       simulation: { backend: null, ...this.state?.simulation, preparing: null },

@@ -1,32 +1,18 @@
 /*
- * Stores the checkpoints of simulated runs in IndexedDB. A checkpoint is a file that is written in
- * pieces, and marked as complete at the end.
+ * Stores the checkpoints of simulated runs in the database. A checkpoint is a file that is written
+ * in pieces, and marked as complete at the end.
  */
 
-import { type DBSchema, openDB } from 'idb'
 import {
   type CheckpointFileStore,
   isCheckpointSuperseded,
   openCheckpoint,
 } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
-import { awaitTransaction, createLazyConnection, withStorageTimeout } from '../../base/database.ts'
+import { withStorageTimeout } from '../../base/database.ts'
 import { describeStorageError } from '../../base/storage.ts'
-
-/** A stored file: the state of a simulated run after a step. */
-interface StoredFile {
-  run: string
-  step: number
-  storedAtMs: number
-  /** false while it is being written, and forever if the page was closed meanwhile */
-  complete: boolean
-}
-
-interface Tables extends DBSchema {
-  files: { key: [run: string, step: number]; value: StoredFile }
-  /** the contents of the files; not Blobs, which private windows of Safari cannot store */
-  pieces: { key: [run: string, step: number, index: number]; value: Uint8Array<ArrayBuffer> }
-}
+import { selectByPrefix } from '../../record/database/checkpoints.ts'
+import { database } from '../../record/database/schema.ts'
 
 /** Pieces are joined up to this size, because storing many small ones takes long. */
 const PIECE_BYTES = 4_000_000
@@ -38,15 +24,7 @@ const PIECE_BYTES = 4_000_000
 const WRITE_TIMEOUT_MS = 10_000
 const withWriteTimeout = <T>(writing: Promise<T>) => withStorageTimeout(writing, WRITE_TIMEOUT_MS)
 
-const getDatabase = createLazyConnection((terminated) =>
-  openDB<Tables>('tabswarm-simulated', 1, {
-    upgrade(newDatabase) {
-      newDatabase.createObjectStore('files', { keyPath: ['run', 'step'] })
-      newDatabase.createObjectStore('pieces')
-    },
-    terminated,
-  }),
-)
+const { checkpointFiles, checkpointPieces } = database
 
 export const simulationCheckpoints: CheckpointFileStore = {
   listRuns: async () => [...new Set((await listFiles()).map(({ run }) => run))],
@@ -59,16 +37,12 @@ export const simulationCheckpoints: CheckpointFileStore = {
       if (!file.complete || isCheckpointSuperseded(file.step, completeSteps, step))
         await withWriteTimeout(deleteByKeyPrefix(run, file.step))
     try {
-      const file = { run, step, storedAtMs: Date.now(), complete: false }
-      await withWriteTimeout(putFile(file))
+      const file = { run, step, complete: false }
+      await withWriteTimeout(checkpointFiles.put(file))
       let index = 0
-      for await (const piece of mergeSmallPieces(pieces)) {
-        const transaction = (await getDatabase()).transaction('pieces', 'readwrite')
-        await withWriteTimeout(
-          awaitTransaction(transaction, [transaction.store.put(piece, [run, step, index++])]),
-        )
-      }
-      await withWriteTimeout(putFile({ ...file, complete: true }))
+      for await (const piece of mergeSmallPieces(pieces))
+        await withWriteTimeout(checkpointPieces.put(piece, [run, step, index++]))
+      await withWriteTimeout(checkpointFiles.put({ ...file, complete: true }))
     } catch (error) {
       await withStorageTimeout(deleteByKeyPrefix(run, step)).catch(
         logIgnored('storage', 'deleting an incomplete checkpoint'),
@@ -80,7 +54,7 @@ export const simulationCheckpoints: CheckpointFileStore = {
     if (!(await listCompleteSteps(run)).includes(step)) return null
     let file = new Blob()
     for (let index = 0; ; index++) {
-      const piece = await (await getDatabase()).get('pieces', [run, step, index])
+      const piece = await checkpointPieces.get([run, step, index])
       if (!piece) break
       // The pieces are collected in a Blob, which the browser can keep on disk instead of in
       // memory.
@@ -95,34 +69,23 @@ export const simulationCheckpoints: CheckpointFileStore = {
 
 /** Rejects if the browser blocks storage. */
 export async function openCheckpointStore(): Promise<CheckpointFileStore> {
-  await withStorageTimeout(getDatabase())
+  await withStorageTimeout(database.open())
   return simulationCheckpoints
 }
 
-const listFiles = () =>
-  withStorageTimeout(getDatabase().then((connection) => connection.getAll('files')))
+/** Reading waits while a finished run is written, so it gets as much time. */
+const listFiles = () => withWriteTimeout(checkpointFiles.toArray())
 
 async function listCompleteSteps(run: string): Promise<number[]> {
   const files = await listFiles()
   return files.filter((file) => file.run === run && file.complete).map(({ step }) => step)
 }
 
-async function putFile(file: StoredFile): Promise<void> {
-  const transaction = (await getDatabase()).transaction('files', 'readwrite')
-  await awaitTransaction(transaction, [transaction.store.put(file)])
-}
-
-/**
- * Deletes the files and pieces whose key has this prefix. In IndexedDB, an array sorts after all
- * numbers, so it serves as the upper bound.
- */
-async function deleteByKeyPrefix(...prefix: [run: string, step?: number]): Promise<void> {
-  const range = IDBKeyRange.bound(prefix, [...prefix, []])
-  const transaction = (await getDatabase()).transaction(['files', 'pieces'], 'readwrite')
-  await awaitTransaction(transaction, [
-    transaction.objectStore('files').delete(range),
-    transaction.objectStore('pieces').delete(range),
-  ])
+function deleteByKeyPrefix(...prefix: [run: string, step?: number]): Promise<void> {
+  return database.transaction('rw', checkpointFiles, checkpointPieces, async () => {
+    await selectByPrefix(checkpointFiles, ...prefix).delete()
+    await selectByPrefix(checkpointPieces, ...prefix).delete()
+  })
 }
 
 async function* mergeSmallPieces(

@@ -5,7 +5,6 @@
  * without storing the new part.
  */
 
-import { type DBSchema, openDB } from 'idb'
 import {
   type CheckpointPart,
   type CheckpointStore,
@@ -13,32 +12,19 @@ import {
   listWholeSteps,
   type StoreCheckpointPart,
 } from '../../../cluster/index.ts'
-import type { WorkerState } from '../../../engine/index.ts'
-import { awaitTransaction, createLazyConnection, withStorageTimeout } from '../../base/database.ts'
+import { withStorageTimeout } from '../../base/database.ts'
 import { describeStorageError } from '../../base/storage.ts'
-
-type Key = [run: string, step: number, worker: number]
-
-interface Tables extends DBSchema {
-  states: { key: Key; value: WorkerState }
-}
+import { selectByPrefix } from '../../record/database/checkpoints.ts'
+import { type CheckpointKey, database } from '../../record/database/schema.ts'
 
 const TIMEOUT_MS = 30_000
 
-const getDatabase = createLazyConnection((terminated) =>
-  openDB<Tables>('tabswarm-checkpoints', 1, {
-    upgrade: (database) => void database.createObjectStore('states'),
-    terminated,
-  }),
-)
+const { checkpointParts } = database
 
-/**
- * Returns the range of all keys with this prefix. In IndexedDB, an array sorts after all numbers.
- */
-const createKeyRange = (...prefix: [run: string, step?: number]) =>
-  IDBKeyRange.bound(prefix, [...prefix, []])
-
-const toPart = ([, step, worker]: Key): CheckpointPart => ({ step, worker })
+async function listParts(run: string): Promise<CheckpointPart[]> {
+  const keys = await selectByPrefix(checkpointParts, run).primaryKeys()
+  return keys.map(([, step, worker]: CheckpointKey) => ({ step, worker }))
+}
 
 export const storeCheckpointPart: StoreCheckpointPart = async ({
   run,
@@ -46,62 +32,35 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
   workerCount,
   state,
 }) => {
-  async function write() {
-    // Strict durability flushes the new part to disk, which matters because this transaction also
-    // deletes older checkpoints.
-    const transaction = (await getDatabase()).transaction('states', 'readwrite', {
-      durability: 'strict',
-    })
-    const { store } = transaction
-    const putAndPrune = async () => {
-      await store.put(state, [run, state.steps, worker])
-      const parts = (await store.getAllKeys(createKeyRange(run))).map(toPart)
-      const wholeSteps = listWholeSteps(parts, workerCount)
-      for (const part of parts)
-        if (isCheckpointSuperseded(part.step, wholeSteps, state.steps))
-          await store.delete([run, part.step, part.worker])
-      return { isWhole: wholeSteps.includes(state.steps) }
-    }
-    const result = putAndPrune()
-    await awaitTransaction(transaction, [result])
-    return result
+  const putAndPrune = async () => {
+    await checkpointParts.put(state, [run, state.steps, worker])
+    const parts = await listParts(run)
+    const wholeSteps = listWholeSteps(parts, workerCount)
+    for (const part of parts)
+      if (isCheckpointSuperseded(part.step, wholeSteps, state.steps))
+        await checkpointParts.delete([run, part.step, part.worker])
+    return { isWhole: wholeSteps.includes(state.steps) }
   }
   try {
-    return await withStorageTimeout(write(), TIMEOUT_MS)
+    const writing = database.transaction('rw', checkpointParts, putAndPrune)
+    return await withStorageTimeout(writing, TIMEOUT_MS)
   } catch (error) {
     throw new Error(await describeStorageError(error), { cause: error })
   }
 }
 
-const listKeys = (range?: IDBKeyRange) =>
-  withStorageTimeout(
-    getDatabase().then((database) => database.getAllKeys('states', range)),
-    TIMEOUT_MS,
-  )
-
 export const commonCheckpoints = {
-  listRuns: async () => [...new Set((await listKeys()).map(([run]) => run))],
+  async listRuns() {
+    const keys = await withStorageTimeout(checkpointParts.toCollection().primaryKeys(), TIMEOUT_MS)
+    return [...new Set(keys.map(([run]) => run))]
+  },
   listWholeSteps: async (run, workerCount) =>
-    listWholeSteps((await listKeys(createKeyRange(run))).map(toPart), workerCount),
+    listWholeSteps(await withStorageTimeout(listParts(run), TIMEOUT_MS), workerCount),
   async load(run, step) {
-    const states = await (await getDatabase()).getAll('states', createKeyRange(run, step))
+    const states = await selectByPrefix(checkpointParts, run, step).toArray()
     return states.length > 0 ? states : null
   },
-  delete: async (run) => (await getDatabase()).delete('states', createKeyRange(run)),
+  async delete(run) {
+    await selectByPrefix(checkpointParts, run).delete()
+  },
 } satisfies CheckpointStore
-
-/** Moves a checkpoint to the new id that a run gets when it continues. */
-export async function moveCommonCheckpoint(
-  oldRunId: string,
-  step: number,
-  newRunId: string,
-): Promise<void> {
-  const transaction = (await getDatabase()).transaction('states', 'readwrite')
-  const { store } = transaction
-  const move = async () => {
-    const states = await store.getAll(createKeyRange(oldRunId, step))
-    for (const [worker, state] of states.entries()) await store.put(state, [newRunId, step, worker])
-    await store.delete(createKeyRange(oldRunId))
-  }
-  await awaitTransaction(transaction, [move()])
-}

@@ -9,8 +9,6 @@ import {
 import { chooseBackend } from '../../../engine/index.ts'
 import { getLockManager } from '../../base/locks.ts'
 import { describeBrowser } from './browser-name.ts'
-import { openCheckpointStore } from './checkpoint-store.ts'
-import { storeCheckpointPart } from './common-checkpoint-store.ts'
 import { countFairShareOfCores, createThreadStarter, takeCores } from './cores.ts'
 import { openBrowserStateStore } from './state-store.ts'
 import { browserTunings } from './tuning-store.ts'
@@ -34,8 +32,11 @@ export function serveTraining(sources: readonly DataSource[]): void {
       takeCores,
       countFairShareOfCores,
       openStateStore: openBrowserStateStore,
-      storeCheckpointPart,
-      openCheckpointStore,
+      // The database's code is loaded only once a run needs it.
+      storeCheckpointPart: async (part) =>
+        (await import('./common-checkpoint-store.ts')).storeCheckpointPart(part),
+      openCheckpointStore: async () =>
+        (await import('./checkpoint-store.ts')).openCheckpointStore(),
     },
   )
   self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)

@@ -2,26 +2,16 @@ import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { archiveStashedRun, stashRun } from '../../lab/past-runs/stashed-run.ts'
 import { createMetricsStore } from '../metrics/store.fixture.ts'
-import { addMemoryFallback, createMemoryArchive, listRunsOverLimits } from './archive.ts'
 import { createArchivedRun } from './finished-run.fixture.ts'
+import { addMemoryFallback, createMemoryArchive } from './memory-archive.ts'
 import { readMetrics } from './metrics-file.ts'
-
-it('limits the number and the bytes of runs, but always keeps the newest', () => {
-  const runs = ['e', 'd', 'c', 'b', 'a'].map((id, i) => createArchivedRun(id, 5 - i))
-  const dropped = (limits: { runs: number; bytes: number }) =>
-    listRunsOverLimits(runs, limits).map(({ id }) => id)
-  expect(dropped({ runs: 5, bytes: 50 })).toEqual([])
-  expect(dropped({ runs: 3, bytes: 50 })).toEqual(['b', 'a'])
-  expect(dropped({ runs: 5, bytes: 45 })).toEqual(['a'])
-  expect(dropped({ runs: 5, bytes: 5 })).toEqual(['d', 'c', 'b', 'a'])
-})
 
 it('stores, lists newest first, renames and removes runs, also if the browser refuses to store them', async () => {
   const archive = createMemoryArchive()
   const files = { metrics: new Uint8Array(1), insight: null }
   await archive.put(createArchivedRun('old', 1), files)
   await archive.put(createArchivedRun('new', 2), files)
-  await archive.rename('old', 'my run')
+  await archive.update('old', { name: 'my run' })
   expect((await archive.list()).map(({ name }) => name)).toEqual(['new', 'my run'])
   expect(await archive.files('old')).toEqual(files)
   await archive.remove('old')

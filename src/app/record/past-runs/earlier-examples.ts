@@ -5,15 +5,10 @@
  */
 
 import { type DBSchema, openDB } from 'idb'
-import {
-  type Examples,
-  getDataTraits,
-  type ImageShape,
-  resolveRawDataFormat,
-} from '../../../engine/index.ts'
+import { type Examples, type ImageShape, resolveRawDataFormat } from '../../../engine/index.ts'
 import { createLazyConnection } from '../../base/database.ts'
 import type { RecordedInsight } from '../predictions/recorded-insight.ts'
-import type { ArchivedRun, DatabaseArchive } from './archive.ts'
+import type { ArchivedRun } from './archive.ts'
 
 /** What one run had stored of the user's data. */
 export interface EarlierExamples {
@@ -36,19 +31,13 @@ const getDatabase = createLazyConnection((terminated) =>
   }),
 )
 
-/**
- * Moves the user's examples out of all kept runs. A run loses them only after their copy is stored,
- * so the next page can repeat a move that was interrupted.
- */
-export async function moveEarlierExamples(archive: DatabaseArchive): Promise<void> {
-  for (const run of await archive.list()) {
-    if (!getDataTraits(run.config).isPrivate) continue
-    const insight = (await archive.files(run.id))?.insight
-    const examples = insight && findExamples(run, insight)
-    if (!examples) continue
-    await (await getDatabase()).put('runs', examples)
-    await archive.removeExamples(run.id)
-  }
+/** Stores a copy of the user's examples in a run, if it has any. */
+export async function keepEarlierExamples(
+  run: ArchivedRun,
+  insight: RecordedInsight,
+): Promise<void> {
+  const examples = findExamples(run, insight)
+  if (examples) await (await getDatabase()).put('runs', examples)
 }
 
 function findExamples(run: ArchivedRun, insight: RecordedInsight): EarlierExamples | null {

@@ -16,11 +16,7 @@ export const createFinishedRun = (
   simulation: null,
 })
 
-export const createArchivedRun = (
-  id: string,
-  endedAtMs: number,
-  packedBytes = 10,
-): ArchivedRun => ({
+export const createArchivedRun = (id: string, endedAtMs: number): ArchivedRun => ({
   id,
   name: id,
   end: 'finished',
@@ -33,5 +29,4 @@ export const createArchivedRun = (
   shards: null,
   parameters: null,
   figures: { steps: 1, seconds: 1, accuracy: null, sentBytes: 0 },
-  packedBytes,
 })

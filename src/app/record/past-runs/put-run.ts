@@ -8,6 +8,7 @@
 import { MetricsFileError } from '../../../cluster/index.ts'
 import type { MetricEvent, RunConfig } from '../../../engine/index.ts'
 import { withLock } from '../../base/locks.ts'
+import type { RunModels } from '../database/schema.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { RecordedInsight } from '../predictions/recorded-insight.ts'
 import type { RunArchive } from './archive.ts'
@@ -31,9 +32,10 @@ export function putRun(
   run: StoredRun,
   ownMetrics: MetricsStore,
   insight: RecordedInsight | null,
+  models?: RunModels,
 ): Promise<void> {
   return withLock(`tabswarm-record ${run.id}`, async () => {
-    const storedRun = (await archive.list()).find(({ id }) => id === run.id)
+    const storedRun = await archive.get(run.id)
     const record = storedRun ? updateRecord(storedRun, run) : { ...run }
     let metrics = ownMetrics
     // A simulated run is never merged. Only one tab stores it, and that tab drops steps on purpose
@@ -46,7 +48,7 @@ export function putRun(
     const lastSteps = listLastSteps(metrics)
     const file = await packMetrics(toMetricHeader(record), metrics)
     record.coverage = { lastSteps, eventCount: metrics.eventCount }
-    await archive.put(record, { metrics: file, insight })
+    await archive.put(record, { metrics: file, insight }, models)
   })
 }
 

@@ -79,6 +79,8 @@ export interface StoredRun extends Pick<ShownRun, 'notes'> {
   end: RunEnd
   /** set if a run of several tabs was stored together with a checkpoint, before its end */
   wasUnderWay?: boolean
+  /** set if it was stopped, as opposed to interrupted by the end of its page */
+  wasStopped?: boolean
   /** why the run failed; empty if it did not */
   message: string
   /**
@@ -201,6 +203,7 @@ export function toStoredRun(
     id,
     name: formatRunTitle(config),
     end: toRunEnd(phase),
+    ...(phase === 'stopped' && { wasStopped: true }),
     message: phase === 'failed' ? message : '',
     endedAtMs: nowMs,
     simulated: simulation !== null,
@@ -321,3 +324,7 @@ export function listSecondaryMetrics({
  */
 export const hasDiverged = ({ end, message }: Pick<StoredRun, 'end' | 'message'>): boolean =>
   end === 'failed' && message.includes(DIVERGED_MESSAGE)
+
+/** Whether there is no point in continuing a run. One that has diverged would diverge again. */
+export const hasFinalResult = (run: StoredRun): boolean =>
+  run.end === 'finished' || hasDiverged(run)

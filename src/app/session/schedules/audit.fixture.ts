@@ -2,7 +2,7 @@
 
 import { gunzipSync } from 'node:zlib'
 import type { MetricEvent } from '../../../engine/index.ts'
-import type { RunFiles } from '../../record/past-runs/archive.ts'
+import type { RunFiles } from '../../record/database/schema.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { Browser } from './browser.fixture.ts'
 
@@ -21,8 +21,6 @@ export class StorageAudit {
   storedStateCount = 0
   keptEvents: MetricEvent[] = []
   isFinished = false
-  /** The user has stopped a run that has lost no worker. */
-  isGivenUp = false
   /** The user has chosen to go back to this step, until the run has been stored there. */
   private continuesFrom: { run: string; step: number } | null = null
 
@@ -39,12 +37,9 @@ export class StorageAudit {
   async check(): Promise<void> {
     const { browser } = this
     // Checkpoints are read first, because what replaces them is written first.
-    const states = await browser.readTable<[string, number], unknown>(
-      'tabswarm-checkpoints',
-      'states',
-    )
-    const records = await browser.readTable<string, StoredRun>('tabswarm-runs', 'runs')
-    const files = await browser.readTable<string, RunFiles>('tabswarm-runs', 'metrics')
+    const states = await browser.readTable<[string, number], unknown>('tabswarm', 'checkpointParts')
+    const records = await browser.readTable<string, StoredRun>('tabswarm', 'runs')
+    const files = await browser.readTable<string, RunFiles>('tabswarm', 'metrics')
     const lastNeededStep = this.continuesFrom?.step ?? Number.POSITIVE_INFINITY
     if (!records.some(([id]) => id === this.continuesFrom?.run)) this.continuesFrom = null
 
@@ -54,7 +49,7 @@ export class StorageAudit {
       keys.filter((key) => key[0] === run && key[1] === step).length === this.workerCount
     const checkpointStep = Math.max(0, ...keys.filter(isWhole).map(([, step]) => step))
     const isLost = checkpointStep < Math.min(this.checkpointStep, lastNeededStep)
-    if (isLost && !this.isFinished && !this.isGivenUp)
+    if (isLost && !this.isFinished)
       this.report(`the checkpoint of step ${this.checkpointStep} is lost`)
     this.checkpointStep = checkpointStep
     this.storedStateCount = keys.length

@@ -7,6 +7,7 @@
 import { fileURLToPath } from 'node:url'
 import { compileFunction } from 'node:vm'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { Dexie } from 'dexie'
 import * as fakeIndexedDb from 'fake-indexeddb'
 import { build, type Rolldown } from 'vite'
 import type { Tab } from '../../../cluster/index.ts'
@@ -32,7 +33,11 @@ async function compilePage() {
       write: false,
       minify: false,
       lib: { entry, formats: ['cjs'] },
-      rolldownOptions: { external: isShared, makeAbsoluteExternalsRelative: false },
+      rolldownOptions: {
+        external: isShared,
+        makeAbsoluteExternalsRelative: false,
+        output: { codeSplitting: false },
+      },
     },
   })) as Rolldown.RolldownOutput[]
   const [{ code, imports }] = output
@@ -81,6 +86,7 @@ export class Browser {
     const cleanups = [() => locks.releaseAll(window)]
     let isOpen = true
     const indexedDB = {
+      databases: () => databases.databases(),
       open(name: string, version: number) {
         if (!isOpen) return new fakeIndexedDb.IDBOpenDBRequest()
         const request = databases.open(name, version)
@@ -103,6 +109,10 @@ export class Browser {
       }
       close = () => void channels.delete(this)
     }
+    // Dexie is shared, and gives these to the database that the page is about to create.
+    const { dependencies } = Dexie
+    const usualDependencies = { ...dependencies }
+    Object.assign(dependencies, { indexedDB, IDBKeyRange: fakeIndexedDb.IDBKeyRange })
     const script = runPage({
       ...idbClasses,
       indexedDB,
@@ -119,6 +129,7 @@ export class Browser {
       DecompressionStream: createZlibStream(gunzipSync),
       requestAnimationFrame() {},
     }).startPage(tab)
+    Object.assign(dependencies, usualDependencies)
     return {
       ...script,
       /** A page that crashes gets no such event. */

@@ -3,6 +3,8 @@
  * have state, so browser.fixture.ts bundles this file and runs it anew for every page.
  */
 
+// Dexie takes the page's IndexedDB when the database is declared, which must happen at once.
+import '../../record/database/schema.ts'
 import type { Tab, WorkerCheckpoint } from '../../../cluster/index.ts'
 import type { LabActions, LaunchRequest } from '../../lab/action-types.ts'
 import { storeRunsAutomatically, storeRunUnderWay } from '../../lab/past-runs/auto-store.ts'
@@ -11,7 +13,8 @@ import {
   requestContinuation,
 } from '../../lab/past-runs/continue-in-tabs.ts'
 import { useInterruptedRun, watchInterruptedRuns } from '../../lab/past-runs/interrupted.ts'
-import { releaseIntactLock, watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
+import { watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
+import { watchStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { syncRoomToStore } from '../../lab/room/room-on-screen.ts'
 import { syncRunToStore } from '../../lab/run/run-on-screen.ts'
 import { SimulatedRun } from '../../lab/run/simulated-run.ts'
@@ -25,6 +28,7 @@ export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator
   const worker = { post() {}, subscribeToRun() {}, unsubscribeFromRun() {} }
   storeRunsAutomatically()
   watchInterruptedRuns()
+  void watchStoredRuns()
   syncRoomToStore(tab, { name: 'lobby', secret: '', isHome: true })
   syncRunToStore(
     coordinator,
@@ -37,10 +41,6 @@ export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator
     getScreen: useLab.getState,
     getOffer: () => useInterruptedRun.getState().interrupted,
     requestContinuation,
-    onThreadReplaced(): void {
-      releaseIntactLock()
-      coordinator.onWorkerReplaced()
-    },
     async storeState(checkpoint: WorkerCheckpoint): Promise<void> {
       const { isWhole } = await storeCheckpointPart(checkpoint)
       if (isWhole) await storeRunUnderWay(checkpoint.run, checkpoint.state.steps)

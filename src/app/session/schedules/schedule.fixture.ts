@@ -50,7 +50,6 @@ export class Schedule {
   private readonly endedRuns = new Set<string>()
   /** The page that has begun or continued the run. While it is open, no metrics may be missing. */
   private founder: Page | null = null
-  private hasLostWorker = false
 
   constructor(
     private readonly world: ReturnType<typeof freshWorld>,
@@ -102,15 +101,12 @@ export class Schedule {
       this.open(this.world.enter())
     },
     replaceThread: (page) => {
-      this.hasLostWorker ||= page.state.participates
-      this.openPages.get(page)?.onThreadReplaced()
+      page.coordinator.onWorkerReplaced()
     },
     failWorker: (page) => {
-      this.hasLostWorker ||= page.state.participates
       page.coordinator.onWorkerEvent({ type: 'failed', run: page.run, message: 'out of memory' })
     },
     stopAndContinue: async (page) => {
-      this.audit.isGivenUp ||= !this.hasLostWorker
       // It is refused if the run is over.
       page.coordinator.stop().catch(() => {})
       await this.wait(5_000)
@@ -227,7 +223,6 @@ export class Schedule {
   private close(page: Page, how: 'leave' | 'crash'): void {
     const opened = this.openPages.get(page)
     this.openPages.delete(page)
-    this.hasLostWorker ||= page.state.participates
     opened?.stopWorker()
     if (how === 'leave') {
       opened?.sayGoodbye()
@@ -259,8 +254,6 @@ export class Schedule {
     if (!offer) return
     this.history.push(`continued from step ${offer.step}`)
     this.founder = pages.find(({ room }) => room.isHost) ?? null
-    this.hasLostWorker = false
-    this.audit.isGivenUp = false
     this.audit.onContinue(offer.run.id, offer.step)
     requestContinuation(offer)
     await this.wait(1)

@@ -34,11 +34,9 @@ it.each([...new Set([...RARE_SEEDS, ...firstSeeds])])(
     if (audit.isFinished && audit.storedStateCount > 0) problems.push('a finished run has states')
     if (audit.checkpointStep > 0 && audit.keptEvents.length > 0 && !offer)
       problems.push('nothing offers to continue from the checkpoint')
-    if (audit.storedStateCount > 0) {
-      audit.isGivenUp = true
+    if (offer) {
       vi.setSystemTime(Date.now() + MORE_THAN_30_DAYS_MS)
-      await schedule.visitAgain()
-      if (audit.storedStateCount > 0) problems.push('states are still stored after 30 days')
+      if (!(await schedule.visitAgain())) problems.push('the offer is gone after 30 days')
     }
     expect([...new Set(problems)], schedule.history.join('; ')).toEqual([])
   },

@@ -91,7 +91,7 @@ const resultCache = new Map<string, Promise<RowResult>>()
 
 /** Reads the result of a stored run. Rejects with a message for the user. */
 function loadResultCached(run: ArchivedRun): Promise<RowResult> {
-  const key = `${run.id} ${run.packedBytes}`
+  const key = `${run.id} ${run.coverage?.eventCount}`
   const result = resultCache.get(key) ?? summarizeStoredRun(run)
   resultCache.set(key, result)
   result.catch(() => resultCache.delete(key))

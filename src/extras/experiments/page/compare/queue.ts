@@ -10,10 +10,9 @@ import {
   addToLog,
   compareOnlyRuns,
   type LabState,
+  listInterruptedRuns,
   loadStoredRuns,
-  offerNewestInterruptedRun,
   showView,
-  useInterruptedRun,
   useLab,
   waitForState,
   waitUntilRunsStored,
@@ -124,10 +123,11 @@ async function trainRun(
   signal: AbortSignal,
 ): Promise<boolean> {
   const previousRunId = useLab.getState().run?.id
-  if (isSimulated)
-    await offerNewestInterruptedRun().catch(logIgnored('storage', 'finding an interrupted run'))
-  const { interrupted } = useInterruptedRun.getState()
-  if (isSimulated && interrupted && computeRunKey(interrupted.run.config) === key) {
+  const interruptedRuns = isSimulated
+    ? await listInterruptedRuns().catch(logIgnored('storage', 'finding an interrupted run', null))
+    : null
+  const interrupted = interruptedRuns?.find(({ run }) => computeRunKey(run.config) === key)
+  if (interrupted) {
     await actions.continueRun(interrupted)
     showView('compare')
   } else await actions.start(config, isSimulated)

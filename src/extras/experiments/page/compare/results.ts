@@ -34,7 +34,7 @@ const outcomeCache = new Map<string, Promise<Outcome | null>>()
 
 /** Returns a run's results from a cache, or null if another tab has just deleted the run. */
 function loadOutcome(run: ArchivedRun): Promise<Outcome | null> {
-  const key = `${run.id} ${run.packedBytes}`
+  const key = `${run.id} ${run.coverage?.eventCount}`
   const outcome = outcomeCache.get(key) ?? readOutcome(run).catch(() => null)
   outcomeCache.set(key, outcome)
   return outcome

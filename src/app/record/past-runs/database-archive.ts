@@ -1,0 +1,109 @@
+/* The archive of runs in the browser's database. Each change to a run is one transaction. */
+
+import { liveQuery } from 'dexie'
+import { logIgnored, type RunConfig, sleep, toStoredConfig } from '../../../engine/index.ts'
+import { checkpointTables, deleteCheckpoints, selectByPrefix } from '../database/checkpoints.ts'
+import { database } from '../database/schema.ts'
+import { type ArchivedRun, buildArchiveEntry, type RunArchive, readArchivedRun } from './archive.ts'
+import { hasFinalResult } from './stored-run.ts'
+
+export const TRASH_DAYS = 30
+const TRASH_MS = TRASH_DAYS * 24 * 3_600_000
+/** An earlier time comes from a wrong clock, such as that of a tablet that has not been online. */
+const EARLIEST_PLAUSIBLE_TIME_MS = Date.UTC(2026, 0)
+/** A long list is read in slices of this length, between which the page responds. */
+const MAX_BLOCKING_MS = 40
+
+const runTables = [database.runs, database.metrics, database.models, ...checkpointTables]
+
+export const databaseArchive: RunArchive = {
+  list: queryRuns,
+  watch(listener) {
+    liveQuery(() => queryRuns()).subscribe({
+      next: listener,
+      error: logIgnored('storage', 'listing stored runs'),
+    })
+  },
+  async get(id) {
+    const record = await database.runs.get(id)
+    return record && readArchivedRun(record)[0]
+  },
+  put: (run, files, models) =>
+    database.transaction('rw', runTables, async () => {
+      const storedRun = await database.runs.get(run.id)
+      const storedFiles = await database.metrics.get(run.id)
+      const entry = buildArchiveEntry(run, files, storedRun, storedFiles?.insight)
+      await database.runs.put({ ...entry.run, config: toStoredConfig(run.config) })
+      await database.metrics.put(entry.files, run.id)
+      if (models && (await database.models.where(':id').equals(run.id).count()) === 0)
+        await database.models.put(models, run.id)
+      if (hasFinalResult(run)) await deleteCheckpoints(run.id)
+    }),
+  files: (id) => database.metrics.get(id),
+  models: (id) => database.models.get(id),
+  async update(id, changes) {
+    await database.runs.update(id, changes)
+  },
+  remove: removeRun,
+}
+
+async function queryRuns(count = Number.POSITIVE_INFINITY): Promise<ArchivedRun[]> {
+  const byEnd = database.runs.orderBy('endedAtMs')
+  // IndexedDB reads a whole table much faster in ascending order.
+  const records = Number.isFinite(count)
+    ? await byEnd.reverse().limit(count).toArray()
+    : (await byEnd.toArray()).reverse()
+  const idsWithModel = new Set(await database.models.toCollection().primaryKeys())
+  const runs: ArchivedRun[] = []
+  let sliceStartMs = performance.now()
+  for (const record of records) {
+    const config = readConfig(record)
+    if (config) runs.push({ ...record, config, hasModel: idsWithModel.has(record.id) })
+    if (performance.now() - sliceStartMs < MAX_BLOCKING_MS) continue
+    await sleep(0)
+    sliceStartMs = performance.now()
+  }
+  return runs
+}
+
+/** Reading the settings of thousands of runs takes half a second, and each change lists all runs. */
+const configCache = new Map<string, RunConfig | undefined>()
+
+function readConfig(record: ArchivedRun): RunConfig | undefined {
+  const key = JSON.stringify(record.config)
+  if (!configCache.has(key)) configCache.set(key, readArchivedRun(record)[0]?.config)
+  return configCache.get(key)
+}
+
+function removeRun(id: string): Promise<void> {
+  return database.transaction('rw', runTables, async () => {
+    await database.runs.delete(id)
+    await database.metrics.delete(id)
+    await database.models.delete(id)
+    await deleteCheckpoints(id)
+  })
+}
+
+/** Deletes for good the runs that have been in the trash for longer than `TRASH_DAYS`. */
+export function removeExpiredTrash(): Promise<void> {
+  return database.transaction('rw', runTables, async () => {
+    const expiredIds = await database.runs
+      .where('deletedAtMs')
+      .between(EARLIEST_PLAUSIBLE_TIME_MS, Date.now() - TRASH_MS)
+      .primaryKeys()
+    for (const id of expiredIds) await removeRun(id)
+  })
+}
+
+/**
+ * Hands the checkpoint of a run in tabs over to the stored run that continues it under a new id, and
+ * deletes the run that it replaces.
+ */
+export function replaceContinuedRun(oldId: string, step: number, newId: string): Promise<void> {
+  return database.transaction('rw', runTables, async () => {
+    const states = await selectByPrefix(database.checkpointParts, oldId, step).toArray()
+    for (const [worker, state] of states.entries())
+      await database.checkpointParts.put(state, [newId, step, worker])
+    await removeRun(oldId)
+  })
+}
