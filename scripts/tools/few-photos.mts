@@ -30,7 +30,7 @@ import { sketchGenerators } from '../../src/extras/own-data/page/images/drawings
 import {
   buildLinearProbeSettings,
   buildScratchSettings,
-} from '../../src/extras/own-data/page/images/teaching-run.ts'
+} from '../../src/extras/own-data/page/images/teaching-settings.ts'
 import { partitionExamples as dealPool } from '../../src/extras/own-data/pipeline/partition-examples.ts'
 
 const DRAWS = 5

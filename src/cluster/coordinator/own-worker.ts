@@ -85,7 +85,7 @@ export class OwnWorker {
    */
   check(): void {
     if (this.state.name === 'idle') return
-    if (isActive(this.state.status) && !this.passesGuard()) return
+    if (!this.state.report.finished && !this.passesGuard()) return
     this.dispatch({ type: 'check', isLinked: this.reachesPartners() })
   }
 

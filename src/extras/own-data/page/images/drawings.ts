@@ -1,6 +1,5 @@
-import { randomStream } from '../../../../engine/index.ts'
+import { ownImageSizes, randomStream } from '../../../../engine/index.ts'
 import { rasterizeStrokes, type Stroke } from '../../images/pen.ts'
-import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
 
 /*
  * Generates random sketches of a fish, a sun and a house, as strokes in the unit square. They are
@@ -114,7 +113,7 @@ export function generateSketches(className: string, count: number): Uint8Array[]
   return Array.from({ length: count }, () =>
     rasterizeStrokes(
       sketchGenerators[className](() => random.uniform()),
-      MAX_STORED_IMAGE_SIDE,
+      ownImageSizes[1],
     ),
   )
 }

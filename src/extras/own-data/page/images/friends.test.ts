@@ -13,7 +13,8 @@ import { ownDataSource } from '../../loader/index.ts'
 import { generateSketches } from './drawings.ts'
 import { buildFriendShards, listSimulatedFriends } from './friends.ts'
 import { predictWithAllModels } from './taught-models.ts'
-import { buildScratchSettings, checkTeachingReadiness } from './teaching-run.ts'
+import { checkTeachingReadiness } from './teaching-run.ts'
+import { buildScratchSettings } from './teaching-settings.ts'
 
 const classes = ['Fish', 'Sun', 'House'].map((name) => ({ key: name.toLowerCase(), name }))
 const own = createShownTab('a', 0, { pictures: [{ key: 'fish', count: 5 }] })

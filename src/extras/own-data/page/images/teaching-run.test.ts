@@ -3,12 +3,12 @@ import { createShownRoom, createShownTab } from '../../../../app/base/state.fixt
 import { toTrainedModel } from '../../../../cluster/index.ts'
 import { buildBaseModel, parseRunConfig } from '../../../../engine/index.ts'
 import {
-  buildFineTuningSettings,
   buildNextRunSettings,
   checkBackboneReadiness,
   chooseImageSize,
   isWorthFineTuning,
 } from './teaching-run.ts'
+import { buildFineTuningSettings } from './teaching-settings.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 

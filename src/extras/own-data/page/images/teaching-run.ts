@@ -7,7 +7,6 @@ import type { ShownTab } from '../../../../app/api/base.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
 import { readTerms } from '../../../../cluster/index.ts'
 import {
-  countEpochExamples,
   MIN_EXAMPLES,
   pickLoraSettings,
   type RunConfig,
@@ -17,87 +16,19 @@ import {
 } from '../../../../engine/index.ts'
 import { hidesClasses } from '../../room/taught-classes.ts'
 import { listSimulatedFriends, type Participant } from './friends.ts'
+import {
+  buildFineTuningSettings,
+  buildLinearProbeSettings,
+  buildScratchSettings,
+} from './teaching-settings.ts'
 import { teachTexts } from './texts.ts'
 
 /** With fewer images of a class, the user is advised to add more. */
 const RECOMMENDED_IMAGES_PER_CLASS = 10
 /** Large images are used only if the slowest tab would train on them within this time. */
 const MAX_TRAINING_SECONDS = 60
-const BATCH_SIZE = 16
 /** With differential privacy, every pass over the images needs more noise, so short runs learn more. */
 const DP_STEPS = 20
-
-/**
- * Returns the settings for training a small CNN from scratch. With three tabs that had 24 images
- * each, nearly all of one class, it recognized 115 of 126 new images of apples, bicycles and
- * sunflowers (CIFAR-100). One tab alone reached 83. Training takes seconds on one core.
- */
-export const buildScratchSettings = (
-  classNames: string[],
-  workerCount: number,
-  imageCount: number,
-  imageSize: RunConfig['imageSize'] = 32,
-): RunConfigInput => ({
-  model: 'cnn-tiny',
-  batchSize: BATCH_SIZE,
-  steps: 200,
-  dataset: 'own',
-  classNames,
-  imageSize,
-  algorithm: { id: 'pr-sgd-m', localSteps: 5 },
-  trainImages: countEpochExamples(imageCount, workerCount, BATCH_SIZE),
-  schedule: 'cosine',
-  evaluateEvery: 50,
-  evaluateAveraged: 'always',
-})
-
-/**
- * Returns the settings for a linear probe on the backbone's embeddings. The images are large, for
- * tabs that still have to embed theirs when the run begins.
- */
-export const buildLinearProbeSettings = (
-  classNames: string[],
-  workerCount: number,
-  imageCount: number,
-): RunConfigInput => ({
-  ...buildScratchSettings(classNames, workerCount, imageCount, 64),
-  startFrom: 'backbone',
-  model: 'logistic',
-})
-
-const FINE_TUNING_EPOCHS = 3
-const MIN_FINE_TUNING_STEPS = 40
-/** Limits the examples of all epochs together. A core needs a tenth of a second for one. */
-const MAX_FINE_TUNING_EXAMPLES = 6_000
-
-/** Returns the settings for fine-tuning the backbone with LoRA adapters. */
-export function buildFineTuningSettings(
-  classNames: string[],
-  workerCount: number,
-  imageCount: number,
-): RunConfigInput {
-  const { schedule: _, ...baseSettings } = buildScratchSettings(
-    classNames,
-    workerCount,
-    imageCount,
-    64,
-  )
-  const steps = Math.max(
-    MIN_FINE_TUNING_STEPS,
-    Math.ceil(
-      Math.min(FINE_TUNING_EPOCHS * imageCount, MAX_FINE_TUNING_EXAMPLES) /
-        (workerCount * BATCH_SIZE),
-    ),
-  )
-  return {
-    ...baseSettings,
-    model: 'dinov2-small',
-    algorithm: { id: 'fedavg', localSteps: 1 },
-    optimizer: { id: 'adam' },
-    steps,
-    evaluateEvery: 0,
-  }
-}
 
 /**
  * With fewer images, or if the linear probe has reached this accuracy, fine-tuning probably gains

@@ -49,7 +49,7 @@ import {
   serializeTaughtModels,
   useTaughtModels,
 } from './taught-models.ts'
-import { buildScratchSettings } from './teaching-run.ts'
+import { buildScratchSettings } from './teaching-settings.ts'
 import { teachTexts } from './texts.ts'
 
 /**
