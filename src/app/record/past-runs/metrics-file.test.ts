@@ -45,8 +45,10 @@ it('reads back the header, the facts and all events in their order of arrival', 
   const { header, metrics } = await readMetrics(new Blob([packed]))
   expect(header).toEqual({ ...toMetricHeader(run), config: run.config })
   expect(metrics.events()).toEqual(events)
+  // This only decides whether Continue is offered, and such a file has no checkpoint.
+  const { wasStopped, ...facts } = run
   expect(toImportedRun(header, metrics, 1_000)).toMatchObject({
-    ...run,
+    ...facts,
     seats: [{ name: 'Ann' }, { name: 'Bo' }],
     figures: { steps: 700, accuracy: { mean: 0.45, averaged: 0.6 }, sentBytes: 700e6 },
   })
