@@ -61,6 +61,7 @@ const dense: Record<string, RunConfigInput> = {
     model: 'cnn-tiny',
     algorithm: everyStep,
     privacy: { id: 'dp', noiseMultiplier: 0.1, dpClipNorm: 1 },
+    repeatableNoise: true,
   },
 }
 const compressed = Object.fromEntries(
