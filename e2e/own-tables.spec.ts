@@ -139,7 +139,11 @@ test('three people learn from a table each, of which no row leaves them, and get
   await expect(part(ben, 'Your table')).toContainText('b.csv')
   await expect(part(ben, 'Try a new row')).toBeVisible()
   await press(ben, 'Remove')
-  await expect(part(ada, 'Training')).toContainText('With two tables, each can work out')
+  // The two tables that are left could work out each other's sums, so their owners are asked.
+  await expect(part(ada, 'Training').getByRole('listitem')).toHaveCount(2)
+  await press(ada, 'Train again')
+  for (const page of [ada, cem])
+    await expect(page.getByRole('button', { name: 'Agree for this room' })).toBeVisible()
   for (const tab of tabs) {
     expect(tab.problems).toEqual([])
     await tab.page.context().close()
