@@ -216,6 +216,8 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
     page.url(),
     '--dataset',
     `table:${files[3]}`,
+    '--secure-aggregation',
+    'false',
     '--cores',
     '1',
   ])
@@ -223,6 +225,9 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
     await expect(part(page, 'Training').getByText(/^(at least )?\d+ rows$/)).toHaveCount(4, {
       timeout: 60_000,
     })
+    // This browser and the worker are only two devices, between which masks hide nothing.
+    for (const tab of tabs) await press(tab.page, 'Agree for this room')
+    await expect(part(page, 'Terms of the data in this room')).toBeEmpty()
     await page.getByRole('checkbox', { name: 'Differential privacy' }).uncheck()
     await tabs[0].showsNextRun(() => press(page, 'Train again'))
     await tabs[0].waitForPhase('finished')
