@@ -497,6 +497,7 @@ export {
 export { hasDpOnOwnData, usesPublicSize } from './protection/own-data.ts'
 export { findDpSgd } from './protection/privacy.ts'
 export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
+export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'
 export {
   averageWithScalars,
   beginExchange,

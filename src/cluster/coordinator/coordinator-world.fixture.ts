@@ -9,7 +9,7 @@ import type { Room } from '../../p2p/index.ts'
 import { advanceTime, RoomWorld as Rooms } from '../../p2p/room/room-world.fixture.ts'
 import { createSlowNetwork, type FakeNetwork } from '../../p2p/room/signaling.fixture.ts'
 import { finishedEvent, stepEvent } from '../results/events.fixture.ts'
-import type { TabPlace } from '../terms/own-terms.ts'
+import type { RoomAndDevice } from '../terms/own-terms.ts'
 import { RunCoordinator } from './coordinator.ts'
 import type { RoomExtraFields } from './room-extras.ts'
 import type { WorkerOrder } from './worker-machine.ts'
@@ -52,7 +52,7 @@ export class Page {
     readonly rooms: Rooms,
     readonly storage = new Map<string, string>(),
     extras: readonly RoomExtraFields[] = [],
-    place?: TabPlace,
+    roomAndDevice?: RoomAndDevice,
   ) {
     const kept = {
       getItem: (key: string) => storage.get(key) ?? null,
@@ -63,7 +63,7 @@ export class Page {
       this.orders.push(structuredClone(order))
       this.onOrder(order)
     }
-    this.coordinator = new RunCoordinator(this.room, post, kept, extras, place)
+    this.coordinator = new RunCoordinator(this.room, post, kept, extras, roomAndDevice)
     this.coordinator.onMetrics((events) =>
       events.forEach((event) => this.heard.push(`${event.type} ${event.rank}`)),
     )
@@ -183,8 +183,8 @@ class CoordinatorWorld {
   }
 
   /** Adds a page whose worker has reported its backend, so that it may train in a run under way. */
-  enter(storage?: Map<string, string>, place?: TabPlace): Page {
-    const page = new Page(this.rooms, storage, this.extras, place)
+  enter(storage?: Map<string, string>, roomAndDevice?: RoomAndDevice): Page {
+    const page = new Page(this.rooms, storage, this.extras, roomAndDevice)
     this.pages.push(page)
     page.coordinator.onWorkerEvent({ type: 'hello', backend })
     return page

@@ -21,7 +21,7 @@ import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { WorkerEvent } from '../tab/protocol.ts'
 import { getDeviceSecret } from '../terms/devices.ts'
-import { OwnTerms, type TabPlace } from '../terms/own-terms.ts'
+import { OwnTerms, type RoomAndDevice } from '../terms/own-terms.ts'
 import { RunGuard } from '../terms/run-guard.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
 import { type CoordinatorState, toRunState } from './coordinator-state.ts'
@@ -86,11 +86,11 @@ export class RunCoordinator implements Run {
     private readonly postOrder: (order: WorkerOrder) => void,
     storage?: TabStorage,
     extras: readonly RoomExtraFields[] = [],
-    place: TabPlace = { roomId: '', deviceSecret: getDeviceSecret() },
+    roomAndDevice: RoomAndDevice = { roomId: '', deviceSecret: getDeviceSecret() },
   ) {
     this.fields = new RoomFields(extras)
     const sentBytes = new SentBytesByWorker(storage)
-    this.terms = new OwnTerms(room, place, storage)
+    this.terms = new OwnTerms(room, roomAndDevice, storage)
     this.guard = new RunGuard(room, this.terms, storage)
     this.worker = new OwnWorker(room, postOrder, sentBytes, this.guard, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })

@@ -33,8 +33,8 @@ const storedTermsSchema = z.partialRecord(
   termsSchema.omit({ secureAggregation: true }).extend({ unmaskedRoom: z.string().nullable() }),
 )
 
-/** Where a tab is. */
-export interface TabPlace {
+/** Identifies the room that a tab is in, and the device that it runs on. */
+export interface RoomAndDevice {
   /** Differs between rooms, also between those with one name and different secrets. */
   roomId: string
   /** A secret that the tabs of a device share. */
@@ -51,12 +51,12 @@ export class OwnTerms {
 
   constructor(
     private readonly room: Room,
-    private readonly place: TabPlace,
+    private readonly roomAndDevice: RoomAndDevice,
     private readonly storage?: TabStorage,
   ) {
     const findClaim = (tab: PeerId) =>
       readAbout(room.getState().tabs.find(({ id }) => id === tab)?.about).device
-    const { deviceSecret, roomId } = place
+    const { deviceSecret, roomId } = roomAndDevice
     this.devices = new Devices(deviceSecret, roomId, room.selfId, findClaim)
     this.stored = storedTermsSchema.parse(JSON.parse(storage?.getItem(STORAGE_KEY) ?? '{}'))
     this.state = this.buildState(null)
@@ -74,7 +74,7 @@ export class OwnTerms {
   get(kind: DataKind): Terms {
     if (!this.stored[kind]) return defaultTerms
     const { unmaskedRoom, ...terms } = this.stored[kind]
-    return { ...terms, secureAggregation: unmaskedRoom !== this.place.roomId }
+    return { ...terms, secureAggregation: unmaskedRoom !== this.roomAndDevice.roomId }
   }
 
   choose(kind: DataKind, changes: ChosenTerms): void {
@@ -122,7 +122,10 @@ export class OwnTerms {
   }
 
   private store(kind: DataKind, { secureAggregation, ...terms }: Terms): void {
-    this.stored[kind] = { ...terms, unmaskedRoom: secureAggregation ? null : this.place.roomId }
+    this.stored[kind] = {
+      ...terms,
+      unmaskedRoom: secureAggregation ? null : this.roomAndDevice.roomId,
+    }
     this.storage?.setItem(STORAGE_KEY, JSON.stringify(this.stored))
     this.publish(null)
   }

@@ -12,6 +12,7 @@ import {
   findAlgorithm,
   findDifferentialPrivacy,
   findNoiseMultiplier,
+  MAX_NOISE_MULTIPLIER,
   MIN_SECURE_AGGREGATION_WORKERS,
   type RunConfig,
   type SettingValues,
@@ -81,9 +82,6 @@ export const addDifferentialPrivacy = (
   targetEpsilon === undefined || hasChosen(choices, 'differentialPrivacy')
     ? choices
     : { ...choices, differentialPrivacy: true }
-
-/** The largest value that the setting `noiseMultiplier` allows. */
-const MAX_NOISE_MULTIPLIER = 1_000
 
 /**
  * Adds the proposed protection to a user's choices. What the user has chosen stays, even if owners

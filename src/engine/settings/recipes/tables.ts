@@ -97,7 +97,7 @@ export function buildTableMlpRecipe(
 /** The target epsilon of a run on tables, unless the user chooses a noise multiplier. */
 export const DEFAULT_EPSILON = 4
 /** The largest value that the setting `noiseMultiplier` allows. */
-const MAX_NOISE_MULTIPLIER = 1_000
+export const MAX_NOISE_MULTIPLIER = 1_000
 
 /** The share of the target's rho that the statistics of the columns take. Training gets the rest. */
 const STATISTICS_SHARE = 0.5
