@@ -26,6 +26,7 @@ export { compareOnlyRuns } from '../lab/past-runs/compare.ts'
 export { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 export { getShownOutcome, leaveReplay } from '../lab/past-runs/replay.ts'
 export { importSettings } from '../lab/past-runs/run-files.ts'
+export { SavedItems } from '../lab/past-runs/saved-items.ts'
 export {
   loadEarlierExamples,
   loadMetrics,

@@ -2,6 +2,7 @@
 
 export { deleteCheckpoints } from '../../record/database/checkpoints.ts'
 export { moveEarlierDatabases } from '../../record/database/earlier-databases.ts'
+export * as items from '../../record/database/items.ts'
 export { database } from '../../record/database/schema.ts'
 export {
   databaseArchive,

@@ -1,6 +1,7 @@
 /*
- * The database for what people make in this browser, which all tabs and their threads share. Every
- * key begins with the id of a run, so that one transaction can write or delete a run as a whole.
+ * The database for what people make in this browser, which all tabs and their threads share. It has
+ * runs, and *items*, which are everything else. Each key of a run's tables begins with its id, so
+ * that one transaction can write or delete the run as a whole.
  * To add a table or an index, add a `database.version(…)` below, and leave the earlier ones.
  *
  * No value is a Blob, because Safari cannot store those in private windows.
@@ -42,6 +43,31 @@ export interface CheckpointFile {
 /** Identifies a piece of a checkpoint file, or a worker's state in a common checkpoint. */
 export type CheckpointKey = [run: string, step: number, index: number]
 
+export type ItemKind =
+  | 'images'
+  | 'texts'
+  | 'table'
+  | 'network'
+  | 'lesson'
+  | 'answers'
+  | 'comparison'
+  | 'run-examples'
+
+/** The small part of an item, which is read for lists. */
+export interface ItemRecord {
+  kind: ItemKind
+  /** unique within its kind */
+  key: string
+  name: string
+  /** the estimated size of its value */
+  bytes: number
+  savedAtMs: number
+  /** set while the item is in the trash */
+  deletedAtMs?: number
+}
+
+export type ItemId = [kind: ItemKind, key: string]
+
 interface Tables {
   runs: Table<RunRecord, string>
   metrics: Table<RunFiles, string>
@@ -50,6 +76,8 @@ interface Tables {
   checkpointPieces: Table<Uint8Array<ArrayBuffer>, CheckpointKey>
   /** the states of a run in tabs, each of which stores its own worker */
   checkpointParts: Table<WorkerState, CheckpointKey>
+  items: Table<ItemRecord, ItemId>
+  itemValues: Table<unknown, ItemId>
 }
 
 /** It opens on first use, which an embedded page must avoid. */
@@ -68,4 +96,6 @@ database.version(1).stores({
   checkpointFiles: '[run+step]',
   checkpointPieces: '',
   checkpointParts: '',
+  items: '[kind+key], deletedAtMs',
+  itemValues: '',
 })
