@@ -24,6 +24,7 @@ test('an algorithm of the start page leads to its paper, whose address survives 
   await page.goBack()
   await expect(page.getByRole('radiogroup', { name: 'Algorithm' })).toBeVisible()
   await page.goForward()
+  await expect(gmc.getByText(papers.gmc.claim)).toBeInViewport()
   await page.reload()
   await expect(gmc.getByText(findings.gmc.verdict)).toBeInViewport()
   const speedups = page.getByRole('region', { name: 'PR-SGD-Momentum' })

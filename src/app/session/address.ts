@@ -78,7 +78,8 @@ export function syncUrlWithStore({ room, secret }: RoomAddress, home: RoomAddres
         simulated === previousState.simulated &&
         runTabs === previousState.runTabs &&
         lesson === previousState.lesson &&
-        screen === previousState.screen
+        screen === previousState.screen &&
+        paper === previousState.paper
       )
         return
       // Changes that are not written yet belong to the previous step or screen.
@@ -126,8 +127,11 @@ export function syncUrlWithStore({ room, secret }: RoomAddress, home: RoomAddres
         const needsNewEntry =
           isNavigation ||
           (!lesson && changedFields !== '' && !continuesLastChange && url.href !== location.href)
+        // Rewriting an entry that Back has just restored could cancel a quick Forward.
+        const isWritten =
+          url.href === location.href && JSON.stringify(state) === JSON.stringify(history.state)
         if (needsNewEntry && isUserAction) history.pushState(state, '', url)
-        else history.replaceState(state, '', url)
+        else if (!isWritten) history.replaceState(state, '', url)
         lastChange = { changedFields, atMs: Date.now() }
         lastUrl = url.href
         writtenSettings = settings
