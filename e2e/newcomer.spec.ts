@@ -182,7 +182,7 @@ test('what a first visitor has drawn is there after a reload, though the clock o
   await page.getByRole('button', { name: 'Add', exact: true }).click()
   await expect(page.getByText('1 picture', { exact: true }).first()).toBeVisible()
   await expect
-    .poll(async () => (await entriesIn(page, 'tabswarm-own-pictures', 'tabs'))[0]?.pictures?.length)
+    .poll(async () => (await entriesIn(page, 'tabswarm', 'itemValues'))[0]?.pictures?.length)
     .toBe(1)
 
   await page.clock.setSystemTime(new Date())

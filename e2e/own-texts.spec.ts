@@ -33,7 +33,7 @@ const card = ({ page }: Tab) => page.getByRole('region', { name: 'Your own texts
  * it.
  */
 const stored = async ({ page }: Tab) =>
-  JSON.stringify(await entriesIn(page, 'tabswarm-own-texts', 'tabs'))
+  JSON.stringify(await entriesIn(page, 'tabswarm', 'itemValues'))
 
 /** Drops a folder on the page, as a person does. Events made by a script cannot have folders. */
 async function dropFolder(page: Page, folder: string): Promise<void> {
@@ -155,7 +155,19 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
 
   await card(ben).getByRole('button', { name: 'Remove my texts' }).click()
   await expect(card(ben).getByRole('status')).toContainText('You have 0 passages.')
-  await expect.poll(() => stored(ben)).not.toContain('letters.md')
+  await expect
+    .poll(() => entriesIn(ben.page, 'tabswarm', 'items'))
+    .toContainEqual(
+      expect.objectContaining({ name: 'letters.md', deletedAtMs: expect.any(Number) }),
+    )
   await ben.page.reload()
   await expect(card(ben).getByText('letters.md')).toHaveCount(0)
+
+  // The model is kept with its run, and writes again.
+  await ben.page.getByRole('tab', { name: 'Writing' }).click()
+  await ben.page.getByRole('textbox', { name: 'How the text begins' }).fill('Dear ')
+  await ben.page.getByRole('button', { name: 'Go on' }).click()
+  await expect(ben.page.getByRole('region', { name: 'What the model has written' })).toHaveText(
+    /^Dear .{5}/s,
+  )
 })

@@ -295,6 +295,16 @@ test('a browser without WebRTC says that it is alone, and trains simulated worke
   const reason =
     /could not be stored in this browser: the browser has no more room for this page \(.* kB needed\)\. Delete runs/
   await expect(page.locator('.notices').getByText(reason)).toBeVisible()
+
+  await page.getByRole('button', { name: 'Free space or download' }).click()
+  const download = page.waitForEvent('download')
+  await page.getByRole('button', { name: /^Download “/ }).click()
+  expect((await download).suggestedFilename()).toMatch(/\.zip$/)
+  await page.screenshot({ path: '/tmp/s6.png' })
+  await devTools.send('Storage.overrideQuotaForOrigin', { origin: new URL(server.url).origin })
+  await page.getByRole('button', { name: 'Try again' }).click()
+  await expect.poll(() => entriesIn(page, 'tabswarm', 'models')).toHaveLength(1)
+  await expect(page.getByRole('button', { name: 'Try again' })).toHaveCount(0)
 })
 
 test('a training worker that hangs can be restarted, and one that is only busy is left alone', async ({

@@ -10,6 +10,7 @@ import { createRoot } from 'react-dom/client'
 import { pageExtras } from '../extras/page.ts'
 import { roomExtras } from '../extras/room.ts'
 import { isEmbedded } from './base/embedded.ts'
+import { followRemoval, getRemovalRole } from './base/removal.ts'
 import { pageTexts } from './base/texts/page.ts'
 import { SectionBoundary, SectionError } from './base/widgets/SectionBoundary.tsx'
 import type { Session } from './lab/extras.ts'
@@ -33,33 +34,41 @@ window.addEventListener('vite:preloadError', ({ payload: error }) => {
   if (/dynamically imported|module script|preload CSS/i.test(error.message))
     error.message = pageTexts.chunkLoadFailed
 })
-addExtras(pageExtras, roomExtras)
-const session = await Promise.resolve(roomExtras)
-  .then<Session>(isEmbedded ? startEmbeddedSession : startSession)
-  .catch((error: unknown) => {
-    root.render(
-      <SectionError
-        name={pageTexts.failedPart.page}
-        error={error}
-        resetErrorBoundary={() => location.reload()}
-      />,
-    )
-    throw error
-  })
-for (const extra of pageExtras) extra.start?.(session)
-window.lab = createAutomation(session)
 
-// A tab in the background trains without being drawn, until the user first looks at it.
-if (document.hidden)
-  await new Promise((resolve) =>
-    document.addEventListener('visibilitychange', resolve, { once: true }),
+const removalRole = getRemovalRole()
+if (removalRole) await (await import('./shell/Removal.tsx')).showRemoval(root, removalRole)
+else await showLab()
+
+async function showLab(): Promise<void> {
+  if (!isEmbedded) followRemoval()
+  addExtras(pageExtras, roomExtras)
+  const session = await Promise.resolve(roomExtras)
+    .then<Session>(isEmbedded ? startEmbeddedSession : startSession)
+    .catch((error: unknown) => {
+      root.render(
+        <SectionError
+          name={pageTexts.failedPart.page}
+          error={error}
+          resetErrorBoundary={() => location.reload()}
+        />,
+      )
+      throw error
+    })
+  for (const extra of pageExtras) extra.start?.(session)
+  window.lab = createAutomation(session)
+
+  // A tab in the background trains without being drawn, until the user first looks at it.
+  if (document.hidden)
+    await new Promise((resolve) =>
+      document.addEventListener('visibilitychange', resolve, { once: true }),
+    )
+  // This is not a React transition, which would render in slices and start again whenever something
+  // happens in the room.
+  root.render(
+    <StrictMode>
+      <SectionBoundary name={pageTexts.failedPart.page}>
+        <Page actions={session.actions} />
+      </SectionBoundary>
+    </StrictMode>,
   )
-// This is not a React transition, which would render in slices and start again whenever something
-// happens in the room.
-root.render(
-  <StrictMode>
-    <SectionBoundary name={pageTexts.failedPart.page}>
-      <Page actions={session.actions} />
-    </SectionBoundary>
-  </StrictMode>,
-)
+}

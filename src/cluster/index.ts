@@ -61,9 +61,17 @@ export {
   BACKBONE_PROGRESS_HEADER,
   createServerDataAccess,
   fetchBackbone,
+  measureCachedBackbone,
+  removeCachedBackbone,
 } from './datasets/fetch-backbone.ts'
 export { createBrowserDatasetOpener } from './datasets/fetch-dataset.ts'
-export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
+export {
+  listOpfsDatasets,
+  measureOpfsDatasets,
+  type OpfsProgress,
+  prepareInOpfs,
+  removeOpfsDatasets,
+} from './datasets/opfs-dataset.ts'
 export { describeBottleneck, findBottleneck, type RunPace } from './limits/bottleneck.ts'
 export {
   type DevicePace,
@@ -153,6 +161,7 @@ export { type CheckpointFileStore, estimateBytes } from './tab/stored-simulation
 export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
 export type { StateStore, StoredState } from './tab/worker-states.ts'
+export type { StoredTerms } from './terms/own-terms.ts'
 export {
   addDifferentialPrivacy,
   addProtection,

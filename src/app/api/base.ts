@@ -3,7 +3,6 @@
  * Nothing here needs a screen, so threads can use it too.
  */
 
-export { awaitTransaction } from '../base/database.ts'
 export { listClassNames } from '../base/datasets.ts'
 export { buildRunFileName, downloadFile } from '../base/download.ts'
 export { isEmbedded } from '../base/embedded.ts'
@@ -20,7 +19,7 @@ export {
   isolateBidi,
 } from '../base/format.ts'
 export { decodeLinkCode, encodeLinkCode } from '../base/link-code.ts'
-export { listExclusiveLocks, takeLock } from '../base/locks.ts'
+export { takeLock } from '../base/locks.ts'
 export { readPageQuery } from '../base/page-query.ts'
 export {
   isActive,

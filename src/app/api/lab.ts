@@ -27,8 +27,9 @@ export { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 export { getShownOutcome, leaveReplay } from '../lab/past-runs/replay.ts'
 export { importSettings } from '../lab/past-runs/run-files.ts'
 export { SavedItems } from '../lab/past-runs/saved-items.ts'
+export { loadTrainedModel } from '../lab/past-runs/stored-model.ts'
 export {
-  loadEarlierExamples,
+  loadLastShownRun,
   loadMetrics,
   loadResults,
   loadStoredRuns,

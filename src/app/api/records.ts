@@ -10,6 +10,7 @@ export {
   listParticipants,
   type Participant,
 } from '../record/cluster-view.ts'
+export type { ItemRecord } from '../record/database/schema.ts'
 export { findLatestClassAccuracies, findLatestResult } from '../record/metrics/latest.ts'
 export { MetricsStore, WorkerMetrics } from '../record/metrics/metrics-store.ts'
 export type { ArchivedRun } from '../record/past-runs/archive.ts'
@@ -24,10 +25,7 @@ export {
   nameByDifferences,
   nameRuns,
 } from '../record/past-runs/difference.ts'
-export {
-  deleteEarlierExamples,
-  type EarlierExamples,
-} from '../record/past-runs/earlier-examples.ts'
+export type { EarlierExamples } from '../record/past-runs/earlier-examples.ts'
 export { runLineStyles } from '../record/past-runs/line-styles.ts'
 export { packMetrics, readMetrics } from '../record/past-runs/metrics-file.ts'
 export {

@@ -54,18 +54,6 @@ export function abortTransactionsOnPageHide(): void {
 }
 
 /**
- * Waits for a transaction and its requests. If it is aborted, throws the transaction's own error,
- * which gives the reason. The errors of the requests only say that it was aborted.
- */
-export async function awaitTransaction(
-  { done }: { done: Promise<void> },
-  requests: Promise<unknown>[],
-): Promise<void> {
-  const results = await Promise.allSettled([done, ...requests])
-  for (const result of results) if (result.status === 'rejected') throw result.reason
-}
-
-/**
  * Returns a getter for the connection to an IndexedDB database, which is opened on first use.
  * Browsers close the connection when site data is deleted, and some do after the page was in the
  * background. The next call then opens a new one.

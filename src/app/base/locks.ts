@@ -92,7 +92,7 @@ export async function isRunIdle(runId: string): Promise<boolean> {
 }
 
 /** Returns the names of all locks that tabs of this browser hold exclusively. */
-export async function listExclusiveLocks(): Promise<ReadonlySet<string | undefined>> {
+async function listExclusiveLocks(): Promise<ReadonlySet<string | undefined>> {
   const locks = await getLockManager()
   const { held = [] } = (await locks?.query()) ?? {}
   return new Set(held.flatMap(({ name, mode }) => (mode === 'exclusive' ? [name] : [])))
@@ -102,4 +102,12 @@ export async function listExclusiveLocks(): Promise<ReadonlySet<string | undefin
 export async function queryLiveRuns(): Promise<(runId: string) => boolean> {
   const names = await listExclusiveLocks()
   return (runId) => names.has(toRunLockName(runId))
+}
+
+/** Whether a tab of this browser trains any run but the given one, which has ended. */
+export async function isAnyRunLive(endedRunId?: string): Promise<boolean> {
+  const endedLockName = endedRunId && toRunLockName(endedRunId)
+  return [...(await listExclusiveLocks())].some(
+    (name) => name?.startsWith(toRunLockName('')) && name !== endedLockName,
+  )
 }

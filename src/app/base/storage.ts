@@ -90,9 +90,14 @@ export function canStoreData(): boolean {
 }
 
 /** Whether the browser has refused to store something because there is no room for it. */
-export const isQuotaError = (error: unknown): boolean =>
-  error instanceof DOMException &&
-  (error.name === 'QuotaExceededError' || error.name === 'NS_ERROR_DOM_QUOTA_REACHED')
+export function isQuotaError(error: unknown): boolean {
+  const cause = findBrowserError(error)
+  return cause instanceof DOMException && cause.name === 'QuotaExceededError'
+}
+
+/** Dexie wraps the browser's error. */
+const findBrowserError = (error: unknown): unknown =>
+  error instanceof Error && 'inner' in error && error.inner ? findBrowserError(error.inner) : error
 
 /**
  * Says why the browser has not stored something, in a clause that can follow a colon. Browsers
@@ -100,14 +105,12 @@ export const isQuotaError = (error: unknown): boolean =>
  * @param bytes size of what should have been stored, if known
  */
 export async function describeStorageError(error: unknown, bytes?: number): Promise<string> {
-  // Dexie wraps the browser's error.
-  if (error instanceof Error && 'inner' in error && error.inner)
-    return describeStorageError(error.inner, bytes)
   if (isQuotaError(error)) return describeFullStorage(bytes)
+  const cause = findBrowserError(error)
   const { name, message } =
-    error instanceof Error || error instanceof DOMException
-      ? error
-      : { name: '', message: String(error) }
+    cause instanceof Error || cause instanceof DOMException
+      ? cause
+      : { name: '', message: String(cause) }
   const reason = message.replace(/[\s.]+$/, '')
   switch (name) {
     // WebKit in private windows, for Blobs.

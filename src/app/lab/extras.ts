@@ -9,6 +9,7 @@ import type { ComponentType } from 'react'
 import type { Tab } from '../../cluster/index.ts'
 import type { RunConfig, TrainedModel } from '../../engine/index.ts'
 import type { ViewName } from '../base/state.ts'
+import type { ItemRecord } from '../record/database/schema.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { StoredRun } from '../record/past-runs/stored-run.ts'
 import type { LabActions, LaunchRequest, SimulationControls } from './action-types.ts'
@@ -103,6 +104,8 @@ export interface SlotProps {
   aboveViews: object
   belowCharts: object
   runButtons: { run: StoredRun }
+  /** beside an item in the list of what this browser stores */
+  itemButtons: { item: ItemRecord }
   lessonMenu: object
   lessonStep: { position: LessonPosition }
   /** in place of the button that ends a lesson */

@@ -9,7 +9,12 @@ import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { browserStorage, canStoreData, tabStorage } from '../base/storage.ts'
 import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
-import { loadNewestRun, loadRecording, loadStoredRun } from '../lab/past-runs/stored-runs.ts'
+import {
+  LAST_SHOWN_RUN_KEY,
+  loadLastShownRun,
+  loadNewestRun,
+  loadRecording,
+} from '../lab/past-runs/stored-runs.ts'
 import { isStartPageUrl } from '../lab/room/open-tab.ts'
 import {
   isInitialDraft,
@@ -23,8 +28,6 @@ import { isPaperUrl, showLinkedPaper } from './paper-address.ts'
 
 /** Set once this browser has trained. */
 const HAS_TRAINED_KEY = 'tabswarm-has-trained'
-/** The key, in this tab's own storage, of the id of the run that it has shown last. */
-const LAST_SHOWN_RUN_KEY = 'tabswarm-shown-run'
 /**
  * The limit on the steps, summed over the workers, of a recording that opens unasked. More would
  * block the page for longer than a quarter of a second.
@@ -63,8 +66,7 @@ export async function showInitialScreen(pageUrl: URL): Promise<void> {
       if (run !== previousState.run && isActive(run))
         browserStorage.setItem(HAS_TRAINED_KEY, 'true')
     })
-  const lastShownId = tabStorage.getItem(LAST_SHOWN_RUN_KEY)
-  const loadingRuns = loadInitialRuns(lastShownId)
+  const loadingRuns = loadInitialRuns()
   const initialRuns = await withStorageTimeout(loadingRuns).catch(() => null)
   useLab.subscribe(({ run }, previousState) => {
     if (run?.id === previousState.run?.id) return
@@ -127,9 +129,9 @@ interface InitialRuns {
 }
 
 /** Reads only the runs that the page may open with, because the list of all may be long. */
-async function loadInitialRuns(lastShownId: string | null): Promise<InitialRuns> {
+async function loadInitialRuns(): Promise<InitialRuns> {
   try {
-    const lastShownRun = lastShownId === null ? undefined : await loadStoredRun(lastShownId)
+    const lastShownRun = await loadLastShownRun()
     return { newestRun: await loadNewestRun(), lastShownRun }
   } catch (error) {
     logIgnored('storage', 'listing stored runs')(error)
@@ -142,7 +144,7 @@ async function loadInitialRuns(lastShownId: string | null): Promise<InitialRuns>
  * shown.
  */
 function startFromLastRun(storedRun: ArchivedRun, isRunAlreadyShown: boolean): void {
-  // User data does not outlive its page, so such a run cannot be repeated.
+  // A new tab has no user data, so it cannot repeat such a run.
   const canReloadData = getDataTraits(storedRun.config).isLoadable
   if (!canReloadData) return
   // The start page's demo (the race) does not count as the user's own settings.

@@ -72,6 +72,15 @@ export async function fetchBackbone(
     .catch((error) => (hasLock ? Promise.reject(error) : loadCachedOrDownload()))
 }
 
+/** Returns the size of the backbone's copy in this browser, which is 0 without one. */
+export async function measureCachedBackbone(): Promise<number> {
+  const fileCount = await withCacheDatabase((database) => database.count('files'))
+  return fileCount ? packedSource.bytes : 0
+}
+
+export const removeCachedBackbone = (): Promise<unknown> =>
+  withCacheDatabase((database) => database.clear('files'))
+
 /**
  * Calls `use` with the cache's database. Resolves with undefined where nothing can be stored, so
  * that the backbone is downloaded each time.

@@ -224,6 +224,26 @@ export async function listOpfsDatasets(): Promise<string[]> {
   return names
 }
 
+/** Returns the size of all data sets in this browser. */
+export async function measureOpfsDatasets(): Promise<number> {
+  let bytes = 0
+  for (const name of await listOpfsDatasets()) {
+    const folder = await (await openDatasetsFolder({ create: false })).getDirectoryHandle(name)
+    for await (const file of folder.values())
+      if (file instanceof FileSystemFileHandle) bytes += (await file.getFile()).size
+  }
+  return bytes
+}
+
+/** Deletes all data sets in this browser. */
+export async function removeOpfsDatasets(): Promise<void> {
+  const root = await openDatasetsFolder({ create: false }).catch(() => null)
+  if (!root) return
+  await navigator.locks.request(ROOT_FOLDER, async () => {
+    for await (const name of root.keys()) await root.removeEntry(name, { recursive: true })
+  })
+}
+
 async function openDatasetsFolder(options: {
   create: boolean
 }): Promise<FileSystemDirectoryHandle> {

@@ -113,7 +113,8 @@ const formatMegabytes = (bytes: number) => `${Math.round(bytes / 1e6)} MB`
 
 /** Approximate size of a value, counting its typed arrays and texts. */
 export function estimateBytes(value: unknown): number {
-  if (ArrayBuffer.isView(value)) return value.byteLength
+  if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return value.byteLength
+  if (value instanceof Map) return estimateBytes([...value.values()])
   if (typeof value === 'string') return value.length
   if (typeof value !== 'object' || value === null) return 0
   return Object.values(value).reduce<number>((sum, item) => sum + estimateBytes(item), 0)

@@ -24,7 +24,7 @@ import {
   termsSchema,
 } from './terms.ts'
 
-/** A page finds its data under an id in the same storage, so the terms last as long as the data. */
+/** A cost is noted here at once. A page also stores a copy of the terms with its data. */
 const STORAGE_KEY = 'tabswarm-terms'
 
 /** An owner gives up secure aggregation only for one room, `unmaskedRoom`. */
@@ -32,6 +32,8 @@ const storedTermsSchema = z.partialRecord(
   dataKindSchema,
   termsSchema.omit({ secureAggregation: true }).extend({ unmaskedRoom: z.string().nullable() }),
 )
+
+export type StoredTerms = NonNullable<z.output<typeof storedTermsSchema>[DataKind]>
 
 /** Identifies the room that a tab is in, and the device that it runs on. */
 export interface RoomAndDevice {
@@ -79,6 +81,24 @@ export class OwnTerms {
 
   choose(kind: DataKind, changes: ChosenTerms): void {
     this.store(kind, termsSchema.parse({ ...this.get(kind), ...changes }))
+  }
+
+  /** Returns the terms to store with the data; undefined while they are the defaults. */
+  getStored = (kind: DataKind): StoredTerms | undefined => this.stored[kind]
+
+  /**
+   * Takes on the terms that were stored with the data. Where this tab has terms too, the stricter
+   * ones hold, so that opening data can never weaken its protection.
+   */
+  restore(kind: DataKind, { unmaskedRoom, ...dataTerms }: StoredTerms): void {
+    const secureAggregation = unmaskedRoom !== this.roomAndDevice.roomId
+    const tabTerms = this.stored[kind] ? this.get(kind) : { ...dataTerms, secureAggregation }
+    this.store(kind, {
+      secureAggregation: secureAggregation || tabTerms.secureAggregation,
+      differentialPrivacy: dataTerms.differentialPrivacy || tabTerms.differentialPrivacy,
+      maxEpsilon: Math.min(dataTerms.maxEpsilon, tabTerms.maxEpsilon),
+      spentRho: Math.max(dataTerms.spentRho, tabTerms.spentRho),
+    })
   }
 
   /** Returns a largest epsilon that leaves as much for the next run as the earlier ones have spent. */

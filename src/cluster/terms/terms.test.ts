@@ -18,6 +18,23 @@ async function stop(pages) {
   await world.settle()
 }
 
+test('data that a later tab opens brings its terms, and never weakens those of the tab', async () => {
+  const [earlier, later, strict] = await enterAll(['ada', 'ada', 'ada'])
+  choose(earlier, { differentialPrivacy: true, maxEpsilon: 8, secureAggregation: false })
+  earlier.coordinator.terms.spend('pictures', 0.25)
+  choose(strict, { maxEpsilon: 2 })
+  for (const { coordinator } of [later, strict])
+    coordinator.terms.restore('pictures', earlier.coordinator.terms.getStored('pictures'))
+  const dataTerms = earlier.coordinator.terms.get('pictures')
+  expect(later.coordinator.terms.get('pictures')).toEqual(dataTerms)
+  expect(strict.coordinator.terms.get('pictures')).toEqual({
+    secureAggregation: true,
+    differentialPrivacy: true,
+    maxEpsilon: 2,
+    spentRho: 0.25,
+  })
+})
+
 describe('secure aggregation', () => {
   test('the tabs of one device are asked nothing', async () => {
     const pages = await enterAll(['ada', 'ada'])

@@ -18,10 +18,12 @@ import { useStorageRefusal } from '../../lab/past-runs/open-archive.ts'
 import { moveRunToTrash, restoreRun, useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { listRunsWithCheckpoint } from '../../record/database/checkpoints.ts'
+import { StorageCard } from '../storage/StorageCard.tsx'
+import { Trash } from '../storage/Trash.tsx'
+import { UnstoredList } from '../storage/UnstoredList.tsx'
 import { OtherAddress } from './OtherAddress.tsx'
 import { RunRow } from './RunRow.tsx'
 import { isRepeatedClick, logFailure } from './run-actions.ts'
-import { Trash } from './Trash.tsx'
 
 /** The number of runs that are listed at first, and added by each click on “more”. */
 const PAGE_SIZE = 40
@@ -61,6 +63,7 @@ export default function Runs({ onOpen }: OpenFileProps) {
         {!storageError && runs && runs.length > 0 && isStorageEvictedAfterAWeek() && (
           <p className="dim">{pastRunTexts.storedRuns.mayBeEvicted}</p>
         )}
+        <UnstoredList />
         <UndoDelete runId={deletedId} />
         {runs && runs.length > 0 ? (
           <table className="run-table">
@@ -116,6 +119,7 @@ export default function Runs({ onOpen }: OpenFileProps) {
         <Trash />
         <OtherAddress />
       </Card>
+      {!isEmbedded && !storageError && <StorageCard />}
     </Stack>
   )
 }

@@ -3,7 +3,7 @@
  * the sample predictions and generated texts that are stored with its metrics.
  */
 
-import { getDataTraits, logIgnored } from '../../../engine/index.ts'
+import { logIgnored } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { requestPersistentStorage } from '../../base/storage.ts'
 import { findStepReportedByAll, listLastSteps } from '../../record/past-runs/put-run.ts'
@@ -48,12 +48,9 @@ export async function storeRunUnderWay(id: string, step: number): Promise<void> 
     .catch(logIgnored('storage', 'storing a run under way'))
 }
 
-/**
- * Returns the models of a finished run's last step. A model trained on the user's own data is not
- * stored, because it would outlive that data.
- */
+/** Returns the models of a finished run's last step. */
 function findModelsToStore({ id, phase, config }: ShownRun): ShownModels | undefined {
-  if (phase !== 'finished' || getDataTraits(config).isPrivate) return undefined
+  if (phase !== 'finished') return undefined
   const models = findModels(id)
   return models?.step === config.steps ? models : undefined
 }

@@ -13,7 +13,8 @@ import { hasFinalResult, type StoredRun } from '../../record/past-runs/stored-ru
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { waitUntilRunsStored } from './auto-store.ts'
-import { getArchive, hasArchive, loadDatabase, wasStorageRefused } from './open-archive.ts'
+import { wasStorageRefused } from './full-storage.ts'
+import { getArchive, hasArchive, loadDatabase } from './open-archive.ts'
 import { loadNewestRun, loadRecord, useStoredRuns } from './stored-runs.ts'
 
 /** The run that the page offers to continue. */

@@ -11,14 +11,15 @@ import type { RunArchive } from '../../record/past-runs/archive.ts'
 import { addMemoryFallback, createMemoryArchive } from '../../record/past-runs/memory-archive.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import { addToLog } from '../store.ts'
+import { askForSpace, forgetUnstored, writeWithoutCachesIfFull } from './full-storage.ts'
 import { archiveStashedRun } from './stashed-run.ts'
 import { pastRunTexts } from './texts.ts'
 
 /** Says why the browser stores no runs; null if it does. */
 export const useStorageRefusal = create<string | null>()(() => null)
 
-/** Today's database of runs, and those of earlier releases. */
-const DATABASE_NAMES = /^tabswarm(-runs|-models|-simulated|-checkpoints)?$/
+/** Today's database, and those of earlier releases. */
+const DATABASE_NAMES = /^tabswarm(-runs|-models|-simulated|-checkpoints|-own-\w+)?$/
 /** On this channel, a page tells all pages of the browser that it has opened the archive. */
 const CHANNEL_NAME = 'tabswarm-archive'
 
@@ -26,7 +27,7 @@ export const loadDatabase = () => import('./database-access.ts')
 
 let archivePromise: Promise<RunArchive> | null = null
 
-/** False as long as no page of this browser has stored a run. */
+/** False as long as no page of this browser has stored anything. */
 export async function hasArchive(): Promise<boolean> {
   if (archivePromise || isEmbedded) return true
   try {
@@ -70,14 +71,16 @@ async function openArchive(): Promise<RunArchive> {
     channel.postMessage('opened')
     channel.close()
   }
-  const { databaseArchive, removeExpiredTrash } = await loadDatabase()
+  const { databaseArchive, removeExpiredTrash, items } = await loadDatabase()
   await moveEarlierRuns()
   // A tab of an earlier release may have stored more while the user was there.
   document.addEventListener('visibilitychange', () => !document.hidden && void moveEarlierRuns())
   // A page that closes stashes its run, because its write to the archive may not finish.
   await archiveStashedRun(databaseArchive).catch(logIgnored('storage', 'archiving a stashed run'))
-  removeExpiredTrash().catch(logIgnored('storage', 'emptying the trash'))
-  return addMemoryFallback(databaseArchive, warnNotStored)
+  Promise.all([removeExpiredTrash(), items.removeExpiredItems()]).catch(
+    logIgnored('storage', 'emptying the trash'),
+  )
+  return addMemoryFallback({ ...databaseArchive, put: putInDatabase }, warnNotStored)
 }
 
 async function moveEarlierRuns(): Promise<void> {
@@ -89,17 +92,20 @@ async function moveEarlierRuns(): Promise<void> {
     addToLog('warning', pastRunTexts.storedRuns.notMoved(await describeStorageError(errors[0])))
 }
 
-/**
- * The runs that could not be stored. A run is written many times while it trains, and this set
- * ensures that the user is warned only once.
- */
-const unstoredRunIds = new Set<string>()
+async function putInDatabase(...[run, files, models]: Parameters<RunArchive['put']>) {
+  const { databaseArchive } = await loadDatabase()
+  const endedRunId = run.end === 'finished' ? run.id : undefined
+  await writeWithoutCachesIfFull(() => databaseArchive.put(run, files, models), endedRunId)
+  forgetUnstored(run.id)
+}
 
-export const wasStorageRefused = (id: string): boolean => unstoredRunIds.has(id)
+export const warnNotStored = ({ id, name }: StoredRun, error: unknown, bytes?: number) =>
+  askForSpace({ id, name, storeAgain: () => moveFromMemory(id) }, error, bytes)
 
-export async function warnNotStored(run: StoredRun, error: unknown, bytes?: number): Promise<void> {
-  if (unstoredRunIds.has(run.id)) return
-  unstoredRunIds.add(run.id)
-  const reason = await describeStorageError(error, bytes)
-  addToLog('warning', pastRunTexts.storedRuns.notKept(run.name, reason))
+/** The archive holds a refused run in memory, and moves it to the database with its next write. */
+async function moveFromMemory(id: string): Promise<void> {
+  const archive = await getArchive()
+  const [run, files] = await Promise.all([archive.get(id), archive.files(id)])
+  if (run && files) await archive.put(run, files)
+  else forgetUnstored(id)
 }

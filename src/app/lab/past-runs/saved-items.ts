@@ -7,10 +7,8 @@
  */
 
 import { isEmbedded } from '../../base/embedded.ts'
-import { describeStorageError } from '../../base/storage.ts'
-import { pageTexts } from '../../base/texts/page.ts'
 import type { ItemKind, ItemRecord } from '../../record/database/schema.ts'
-import { addToLog } from '../store.ts'
+import { askForSpace, forgetUnstored, writeWithoutCachesIfFull } from './full-storage.ts'
 import {
   getArchive,
   hasArchive,
@@ -29,8 +27,6 @@ async function openItems() {
 const openExistingItems = async () => ((await hasArchive()) ? openItems() : null)
 
 export class SavedItems<Value> {
-  private hasWarned = false
-
   constructor(private readonly kind: ItemKind) {}
 
   /** Returns undefined if there is no such item, or if it is in the trash. */
@@ -43,23 +39,23 @@ export class SavedItems<Value> {
     return (await (await openExistingItems())?.listItems(this.kind)) ?? []
   }
 
-  /** Adds or replaces an item, and returns whether it is stored. If not, the user is told once. */
+  /** Adds or replaces an item, and returns whether it is stored. If not, the user is told. */
   async put(key: string, name: string, value: Value): Promise<boolean> {
     const items = await openItems()
     if (!items) return false
+    const id = `${this.kind} ${key}`
     try {
-      await items.putItem([this.kind, key], name, value)
-      this.hasWarned = false
+      await writeWithoutCachesIfFull(() => items.putItem([this.kind, key], name, value))
+      forgetUnstored(id)
       return true
     } catch (error) {
-      if (!this.hasWarned)
-        addToLog('warning', pageTexts.notStored(`“${name}”`, await describeStorageError(error)))
-      this.hasWarned = true
+      await askForSpace({ id, name, storeAgain: () => this.put(key, name, value) }, error)
       return false
     }
   }
 
   async moveToTrash(key: string): Promise<void> {
+    forgetUnstored(`${this.kind} ${key}`)
     await (await openExistingItems())?.setItemDeleted([this.kind, key], true)
   }
 

@@ -7,13 +7,10 @@ import { create } from 'zustand'
 import { logIgnored } from '../../../engine/index.ts'
 import { withStorageTimeout } from '../../base/database.ts'
 import { queryLiveRuns } from '../../base/locks.ts'
+import { tabStorage } from '../../base/storage.ts'
 import type { RunFiles, RunModels } from '../../record/database/schema.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
-import {
-  type EarlierExamples,
-  listEarlierExamples,
-} from '../../record/past-runs/earlier-examples.ts'
 import { readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
 import type { ReadOptions } from '../../record/past-runs/opening.ts'
 import { putRun } from '../../record/past-runs/put-run.ts'
@@ -95,6 +92,15 @@ export async function loadStoredRun(id: string): Promise<ArchivedRun | undefined
   return run && (await queryListedRuns())(run) ? run : undefined
 }
 
+/** The key, in this tab's own storage, of the id of the run that it has shown last. */
+export const LAST_SHOWN_RUN_KEY = 'tabswarm-shown-run'
+
+/** Returns the run that this tab showed before it was reloaded. */
+export async function loadLastShownRun(): Promise<ArchivedRun | undefined> {
+  const id = tabStorage.getItem(LAST_SHOWN_RUN_KEY)
+  return id === null ? undefined : loadStoredRun(id)
+}
+
 /** Stores a run, or updates it with what arrived later. A name that the user has given it stays. */
 export async function storeRun(
   run: StoredRun,
@@ -107,12 +113,6 @@ export async function storeRun(
   } catch (error) {
     void warnNotStored(run, error)
   }
-}
-
-/** Loads the user's examples that kept runs of earlier releases had, once they are moved. */
-export async function loadEarlierExamples(): Promise<EarlierExamples[]> {
-  if (await hasArchive()) await getArchive()
-  return listEarlierExamples()
 }
 
 /** Loads the metrics and the insight of a stored run. Rejects with a message for the user. */

@@ -52,22 +52,14 @@ export const pastRunTexts = {
     notMoved: (reason: string) =>
       `Some of what an earlier release has stored is not listed under “Runs” yet: ${reason}. It stays stored, and the next page tries again.`,
     notKept: (name: string, reason: string) =>
-      `“${name}” could not be stored in this browser: ${reason}. Export it to keep it.`,
+      `“${name}” could not be stored in this browser: ${reason}. It lasts only as long as this page.`,
+    showStorage: 'Free space or download',
     gone: (name: string) => `Another tab has deleted the metrics of “${name}”.`,
     imported: (name: string) => `Opened “${name}” and added it to the runs in this browser.`,
     cutOff: (file: string) =>
       `The last line of ${file} is incomplete and was skipped. The program that wrote it was probably interrupted.`,
     notMetrics: (file: string) => `${file} is not a recorded run. Choose a metrics.jsonl file.`,
     notImported: (file: string, reason: string) => `${file}: ${reason}`,
-  },
-  trash: {
-    title: (count: number) => `Trash (${formatCount(count)})`,
-    help: (days: number) =>
-      `A deleted run can be restored for ${days} days, with its model and checkpoint.`,
-    restore: 'Restore',
-    restoreLabel: (name: string) => `Restore “${name}”`,
-    deleteForGood: 'Delete for good',
-    deleteForGoodLabel: (name: string) => `Delete for good “${name}”`,
   },
   checkpoint: {
     save: 'Save checkpoint (.npz)',

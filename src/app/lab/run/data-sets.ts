@@ -4,7 +4,7 @@
  */
 
 import { proxy } from 'comlink'
-import { listOpfsDatasets, type OpfsProgress } from '../../../cluster/index.ts'
+import { listOpfsDatasets, type OpfsProgress, removeOpfsDatasets } from '../../../cluster/index.ts'
 import {
   backbone,
   getErrorMessage,
@@ -53,6 +53,13 @@ export function watchDatasets(baseUrl: URL): () => void {
     publishStatuses()
   })
   return serverWatcher.stop
+}
+
+/** Deletes the data sets in this browser's own storage. */
+export async function removeLocalDatasets(): Promise<void> {
+  await removeOpfsDatasets()
+  localStatuses.clear()
+  publishStatuses()
 }
 
 /** Asks the server to download a data set or the pretrained backbone, or to try that again. */

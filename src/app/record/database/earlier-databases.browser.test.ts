@@ -3,7 +3,6 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
 import { takeRunLock } from '../../base/locks.ts'
 import { databaseArchive as archive } from '../past-runs/database-archive.ts'
-import { deleteEarlierExamples, listEarlierExamples } from '../past-runs/earlier-examples.ts'
 import { createArchivedRun } from '../past-runs/finished-run.fixture.ts'
 import { formatRunTitle } from '../past-runs/stored-run.ts'
 import { addInsightMessage, addTextSample, EMPTY_INSIGHT } from '../predictions/recorded-insight.ts'
@@ -22,13 +21,13 @@ const runs = await openEarlier('runs', { runs: 'id', metrics: null })
 const models = await openEarlier('models', { models: null })
 const simulated = await openEarlier('simulated', { files: ['run', 'step'], pieces: null })
 const checkpoints = await openEarlier('checkpoints', { states: null })
-const earlierTables = [runs, models, simulated, checkpoints].flatMap((source) =>
+const texts = await openEarlier('own-texts', { tabs: null })
+const earlierTables = [runs, models, simulated, checkpoints, texts].flatMap((source) =>
   [...source.objectStoreNames].map((table) => ({ source, table })),
 )
 
 afterEach(async () => {
   vi.restoreAllMocks()
-  await deleteEarlierExamples()
   for (const table of database.tables) await table.clear()
   for (const { source, table } of earlierTables) await source.clear(table)
 })
@@ -84,12 +83,22 @@ it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
     expect(ownFiles?.metrics).toEqual(files.metrics)
     expect(ownFiles?.insight?.pictures.get(0)).toMatchObject({ own: none, strip: none })
     expect(ownFiles?.insight?.texts).toBeUndefined()
-    expect(await listEarlierExamples()).toMatchObject([
-      { runId: 'own', classNames: ['a', 'b'], imageSets: [own, strip], texts: ['my diary'] },
+    expect(await database.itemValues.toArray()).toMatchObject([
+      { classNames: ['a', 'b'], imageSets: [own, strip], texts: ['my diary'] },
     ])
     for (const { source, table } of earlierTables) expect(await source.count(table)).toBe(0)
   },
 )
+
+it('moves the own data of tabs however old it is, and what an old tab stores later', async () => {
+  await texts.put('tabs', { typed: 'my diary', keptAtMs: 1 }, 'tab')
+  await move()
+  expect(await database.itemValues.get(['texts', 'tab'])).toEqual({ typed: 'my diary' })
+  await texts.put('tabs', { typed: 'my diary, page 2', keptAtMs: 2 }, 'tab')
+  await move()
+  expect(await database.itemValues.toArray()).toEqual([{ typed: 'my diary, page 2' }])
+  expect(await texts.count('tabs')).toBe(0)
+})
 
 it('reads the Blobs that the first releases have stored', async () => {
   const metrics = new Blob([files.metrics])

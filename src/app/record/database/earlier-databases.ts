@@ -1,6 +1,7 @@
 /*
- * Up to release 0.5.0, records, models and two kinds of checkpoints each had a database. This moves
- * their contents into today's. Each item is copied first and deleted afterwards, so the next page
+ * Up to release 0.5.0, records, models, two kinds of checkpoints and three kinds of own data each
+ * had a database. This moves their contents into today's.
+ * Each item is copied first and deleted afterwards, so the next page
  * can repeat a move that was interrupted. The emptied databases stay, because a tab of an earlier
  * release may still be open and write to them. What it writes is moved the next time.
  */
@@ -9,29 +10,34 @@ import { type IDBPDatabase, openDB } from 'idb'
 import { getDataTraits } from '../../../engine/index.ts'
 import { isRunIdle, queryLiveRuns, withLock } from '../../base/locks.ts'
 import { readArchivedRun } from '../past-runs/archive.ts'
-import { keepEarlierExamples } from '../past-runs/earlier-examples.ts'
+import { findEarlierExamples } from '../past-runs/earlier-examples.ts'
 import { formatRunTitle } from '../past-runs/stored-run.ts'
 import { type RecordedInsight, removeExamples } from '../predictions/recorded-insight.ts'
+import { putItem } from './items.ts'
 import {
   type CheckpointFile,
   type CheckpointKey,
   database,
+  type ItemKind,
   type RunFiles,
   type RunRecord,
 } from './schema.ts'
 
 interface EarlierDatabase {
   name: string
-  /** the table whose keys are, or begin with, the ids of runs */
+  /** the table whose keys are, or begin with, the ids of runs or tabs */
   table: string
-  moveRun(source: IDBPDatabase, runId: string): Promise<void>
+  move(source: IDBPDatabase, id: string): Promise<void>
 }
 
 const earlierDatabases: EarlierDatabase[] = [
-  { name: 'tabswarm-runs', table: 'runs', moveRun: moveRecord },
-  { name: 'tabswarm-models', table: 'models', moveRun: moveModels },
-  { name: 'tabswarm-simulated', table: 'files', moveRun: moveCheckpointFiles },
-  { name: 'tabswarm-checkpoints', table: 'states', moveRun: moveCheckpointParts },
+  { name: 'tabswarm-runs', table: 'runs', move: moveRecord },
+  { name: 'tabswarm-models', table: 'models', move: moveModels },
+  { name: 'tabswarm-simulated', table: 'files', move: moveCheckpointFiles },
+  { name: 'tabswarm-checkpoints', table: 'states', move: moveCheckpointParts },
+  { name: 'tabswarm-own-pictures', table: 'tabs', move: createOwnDataMover('images') },
+  { name: 'tabswarm-own-texts', table: 'tabs', move: createOwnDataMover('texts') },
+  { name: 'tabswarm-own-table', table: 'tabs', move: createOwnDataMover('table') },
 ]
 
 /**
@@ -42,15 +48,14 @@ export function moveEarlierDatabases(onFailed: (error: unknown) => void): Promis
   return withLock('tabswarm-earlier-databases', async () => {
     const existingNames = (await indexedDB.databases()).map(({ name }) => name)
     const isLive = await queryLiveRuns()
-    for (const { name, table, moveRun } of earlierDatabases) {
+    for (const { name, table, move } of earlierDatabases) {
       if (!existingNames.includes(name)) continue
       const source = await openDB(name)
       try {
         const keys = (await source.getAllKeys(table)) as (string | [string])[]
         // A page that has just been reloaded holds its lock for another moment.
         for (const runId of new Set(keys.map((key) => (Array.isArray(key) ? key[0] : key))))
-          if (!isLive(runId) || (await isRunIdle(runId)))
-            await moveRun(source, runId).catch(onFailed)
+          if (!isLive(runId) || (await isRunIdle(runId))) await move(source, runId).catch(onFailed)
       } finally {
         source.close()
       }
@@ -73,7 +78,8 @@ async function moveRecord(source: IDBPDatabase, runId: string): Promise<void> {
   if (!record || !run) return
   const files = earlierFiles && (await readEarlierFiles(earlierFiles))
   if (files?.insight && getDataTraits(run.config).isPrivate) {
-    await keepEarlierExamples(run, files.insight)
+    const examples = findEarlierExamples(run, files.insight)
+    if (examples) await putItem(['run-examples', runId], run.name, examples, run.endedAtMs)
     files.insight = removeExamples(files.insight)
   }
   await database.transaction('rw', database.runs, database.metrics, async () => {
@@ -152,4 +158,20 @@ async function moveCheckpointParts(source: IDBPDatabase, runId: string): Promise
       await database.checkpointParts.put(state, keys[index] as CheckpointKey)
   })
   for (const key of keys) await source.delete('states', key)
+}
+
+/** A tab's data keeps the tab's id as its key. It gets a better name when a tab next stores it. */
+function createOwnDataMover(kind: ItemKind): EarlierDatabase['move'] {
+  return async (source, tabId) => {
+    const earlier: { keptAtMs: number } | undefined = await source.get('tabs', tabId)
+    if (!earlier) return
+    const { keptAtMs, ...value } = earlier
+    const moved = await database.items.get([kind, tabId])
+    if (!moved || moved.savedAtMs < keptAtMs)
+      await putItem([kind, tabId], `Your ${kind}`, value, keptAtMs)
+    const { store, done } = source.transaction('tabs', 'readwrite')
+    // What an old tab has stored meanwhile stays for the next move.
+    if ((await store.get(tabId))?.keptAtMs === keptAtMs) await store.delete(tabId)
+    await done
+  }
 }

@@ -4,8 +4,9 @@ import { liveQuery } from 'dexie'
 import { estimateBytes } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
 import { database, type ItemId, type ItemKind, type ItemRecord } from './schema.ts'
+import { listExpiredKeys } from './trash.ts'
 
-export const itemTables = [database.items, database.itemValues]
+const itemTables = [database.items, database.itemValues]
 
 /** Adds an item, or replaces it, even if it is in the trash. */
 export function putItem(id: ItemId, name: string, value: unknown, savedAtMs = Date.now()) {
@@ -43,6 +44,12 @@ export function removeItem(id: ItemId): Promise<void> {
   return database.transaction('rw', itemTables, async () => {
     await database.items.delete(id)
     await database.itemValues.delete(id)
+  })
+}
+
+export function removeExpiredItems(): Promise<void> {
+  return database.transaction('rw', itemTables, async () => {
+    for (const id of await listExpiredKeys(database.items)) await removeItem(id)
   })
 }
 

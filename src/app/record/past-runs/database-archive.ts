@@ -4,13 +4,10 @@ import { liveQuery } from 'dexie'
 import { logIgnored, type RunConfig, sleep, toStoredConfig } from '../../../engine/index.ts'
 import { checkpointTables, deleteCheckpoints, selectByPrefix } from '../database/checkpoints.ts'
 import { database } from '../database/schema.ts'
+import { listExpiredKeys } from '../database/trash.ts'
 import { type ArchivedRun, buildArchiveEntry, type RunArchive, readArchivedRun } from './archive.ts'
 import { hasFinalResult } from './stored-run.ts'
 
-export const TRASH_DAYS = 30
-const TRASH_MS = TRASH_DAYS * 24 * 3_600_000
-/** An earlier time comes from a wrong clock, such as that of a tablet that has not been online. */
-const EARLIEST_PLAUSIBLE_TIME_MS = Date.UTC(2026, 0)
 /** A long list is read in slices of this length, between which the page responds. */
 const MAX_BLOCKING_MS = 40
 
@@ -87,11 +84,7 @@ function removeRun(id: string): Promise<void> {
 /** Deletes for good the runs that have been in the trash for longer than `TRASH_DAYS`. */
 export function removeExpiredTrash(): Promise<void> {
   return database.transaction('rw', runTables, async () => {
-    const expiredIds = await database.runs
-      .where('deletedAtMs')
-      .between(EARLIEST_PLAUSIBLE_TIME_MS, Date.now() - TRASH_MS)
-      .primaryKeys()
-    for (const id of expiredIds) await removeRun(id)
+    for (const id of await listExpiredKeys(database.runs)) await removeRun(id)
   })
 }
 

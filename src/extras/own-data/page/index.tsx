@@ -38,7 +38,7 @@ import { getModelRelay } from '../room/model-relay.ts'
 import { entryTexts } from './entry-texts.ts'
 import { OwnDataButtons } from './OwnDataButtons.tsx'
 import { SaveModelPageButton, saveModelPageLazily } from './SaveModelPageButton.tsx'
-import { hasStoredData } from './tab-store.ts'
+import { getItemKey, isOwnDataKind, ownDataKinds } from './stored/item-keys.ts'
 
 declare module '../../../app/lab/page-state.ts' {
   interface Screens {
@@ -66,6 +66,7 @@ const withConnection =
     (await Promise.all([load(), connectOnce()]))[0]
 
 const loadTextsCard = withConnection(() => import('./text/OwnTextsCard.tsx'))
+const loadStoredData = withConnection(() => import('./stored/StoredData.tsx'))
 const openTables = async (files: File[]) =>
   (await withConnection(() => import('./tables/own-table.ts'))()).openTables(files)
 /**
@@ -83,6 +84,7 @@ async function openPackedImages(files: File[]) {
   pendingDroppedFiles.push(...files)
   showScreen('teach')
 }
+const LAB_FILE_NAME = /\.(onnx|npz|jsonl|jsonl\.gz)$/i
 const isCollectingTexts = ({ draft }: PageState) => draft.dataset === 'own-texts'
 /** Whether a data set is the user's own or a text, which this extra handles. */
 const isHandledDataset = (dataset: unknown) =>
@@ -151,6 +153,10 @@ export const ownDataPage: PageExtra = {
       Content: lazyExport(loadTextsCard, 'OwnTextsCard'),
       when: (_, { dataset }) => dataset === 'own-texts',
     },
+    itemButtons: {
+      Content: lazyExport(loadStoredData, 'OpenItemButton'),
+      when: (_, { item }) => isOwnDataKind(item.kind),
+    },
     lessonMenu: {
       Content: () => (
         <Menu.Item onClick={() => showScreen('teach')}>
@@ -172,7 +178,17 @@ export const ownDataPage: PageExtra = {
     // “Teach it together” accepts images only on the card of a class. Dropped elsewhere, they are
     // ignored.
     { priority: 100, accepts: (_, { screen }) => screen === 'teach', open() {} },
-    { priority: 80, accepts: (_, { screen }) => screen === 'table', open: openTables },
+    {
+      priority: 90,
+      accepts: ([{ name }], { screen }) => screen === 'table' && /\.safetensors$/i.test(name),
+      open: async ([file]) => (await import('./tables/learning.ts')).openTableModel(file),
+    },
+    // A table may have any file name, so on its screen only the lab's own files are opened otherwise.
+    {
+      priority: 80,
+      accepts: ([{ name }], { screen }) => screen === 'table' && !LAB_FILE_NAME.test(name),
+      open: openTables,
+    },
     {
       priority: 60,
       accepts: (_, state) => isCollectingTexts(state),
@@ -199,7 +215,7 @@ export const ownDataPage: PageExtra = {
     if (isEmbedded) return
     // A tab that joins late may be sent the model of a run that it has not seen.
     getModelRelay(session.tab).listen(() => void connectOnce())
-    void hasStoredData().then((isStored) => (isStored ? connectOnce() : undefined))
+    if (ownDataKinds.some(getItemKey)) void connectOnce()
     // The card for adding texts is among the views, so they must be visible.
     useLab.subscribe(
       (state, previous) =>

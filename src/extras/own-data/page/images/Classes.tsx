@@ -12,6 +12,7 @@ import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { createClassKey } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
+import { StoredData } from '../stored/StoredData.tsx'
 import { tableTexts } from '../tables/texts.ts'
 import { ClassCard } from './ClassCard.tsx'
 import { matchFolderClasses, pendingDroppedFiles } from './folder-classes.ts'
@@ -77,6 +78,7 @@ export function Classes({ cameraClassKey, onCamera }: Props) {
           ))}
         </ul>
       )}
+      {classes.length === 0 && !isLockedByOther && <StoredData kind="images" />}
       {!isTraining && !isLockedByOther && <AddClassForm />}
       {!isTraining && (!isLockedByOther || classes.length > 0) && <FolderDropZone />}
       {classes.length === 0 && (

@@ -1,9 +1,8 @@
 import { Button, Group, Stack } from '@mantine/core'
 import { useEffect, useState } from 'react'
-import { loadEarlierExamples, logErrors, splitImages } from '../../../../app/api/lab.ts'
-import { deleteEarlierExamples, type EarlierExamples } from '../../../../app/api/records.ts'
+import { logErrors, SavedItems, splitImages } from '../../../../app/api/lab.ts'
+import type { EarlierExamples, ItemRecord } from '../../../../app/api/records.ts'
 import { Card, Picture } from '../../../../app/api/widgets.ts'
-import { logIgnored } from '../../../../engine/index.ts'
 
 const words = {
   title: 'Your pictures and texts from earlier runs',
@@ -12,16 +11,15 @@ const words = {
   delete: 'Delete them all',
 }
 
+const items = new SavedItems<EarlierExamples>('run-examples')
+
 /** Shows the examples that were moved out of kept runs, if there are any. */
 export function EarlierExamplesCard() {
-  const [runs, setRuns] = useState<EarlierExamples[]>([])
-  useEffect(() => {
-    loadEarlierExamples().then(setRuns, logIgnored('storage', 'reading earlier examples'))
-  }, [])
+  const [runs, setRuns] = useState<ItemRecord[]>([])
+  useEffect(() => items.watchList(setRuns), [])
   if (runs.length === 0) return null
   const deleteAll = async () => {
-    await deleteEarlierExamples()
-    setRuns([])
+    for (const { key } of runs) await items.moveToTrash(key)
   }
   return (
     <Card title={words.title} className="earlier-examples" gap={8}>
@@ -30,21 +28,25 @@ export function EarlierExamplesCard() {
         <Button onClick={() => logErrors(deleteAll)}>{words.delete}</Button>
       </Group>
       <Stack gap={8} mah={90} style={{ overflow: 'auto' }} tabIndex={0}>
-        {runs.map((examples) => (
-          <ExamplesOfRun key={examples.runId} {...examples} />
+        {runs.map((run) => (
+          <ExamplesOfRun key={run.key} run={run} />
         ))}
       </Stack>
     </Card>
   )
 }
 
-function ExamplesOfRun({ runName, imageShape, classNames, imageSets, texts }: EarlierExamples) {
+function ExamplesOfRun({ run }: { run: ItemRecord }) {
+  const [examples, setExamples] = useState<EarlierExamples>()
+  useEffect(() => items.watch(run.key, setExamples), [run.key])
+  if (!examples) return null
+  const { imageShape, classNames, imageSets, texts } = examples
   const images = imageSets.flatMap((imageSet, setIndex) =>
     splitImages(imageSet).map((image) => ({ ...image, key: `${setIndex} ${image.key}` })),
   )
   return (
     <div>
-      <h3>{runName}</h3>
+      <h3>{run.name}</h3>
       <Group gap={4}>
         {images.map(({ key, bytes, label }) => (
           <Picture key={key} bytes={bytes} shape={imageShape} label={classNames[label]} />

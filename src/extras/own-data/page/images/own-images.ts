@@ -82,10 +82,14 @@ let lastId = 0
 export const addOwnImages = (key: string, addedImages: readonly Uint8Array[]): void =>
   restoreOwnImages(addedImages.map((bytes) => ({ key, bytes })))
 
-export function restoreOwnImages(addedImages: readonly Omit<OwnImage, 'id'>[]): void {
-  const newImages = addedImages.map(({ key, bytes }): OwnImage => ({ id: ++lastId, key, bytes }))
-  useOwnImages.setState(({ pictures: ownImages }) => ({ pictures: [...ownImages, ...newImages] }))
-}
+const addIds = (images: readonly Omit<OwnImage, 'id'>[]) =>
+  images.map(({ key, bytes }): OwnImage => ({ id: ++lastId, key, bytes }))
+
+export const restoreOwnImages = (addedImages: readonly Omit<OwnImage, 'id'>[]): void =>
+  useOwnImages.setState(({ pictures }) => ({ pictures: [...pictures, ...addIds(addedImages)] }))
+
+export const replaceOwnImages = (images: readonly Omit<OwnImage, 'id'>[]): void =>
+  useOwnImages.setState({ pictures: addIds(images) })
 
 /** Removes an image, and shows the message with an offer to undo that. */
 export const removeOwnImage = (image: OwnImage, message: string): void =>

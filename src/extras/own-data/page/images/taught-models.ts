@@ -88,3 +88,16 @@ export function deserializeTaughtModels(storedModels: StoredModels): TaughtModel
   )
   return together && { together, own: own?.weights ?? null, alone: alone?.weights ?? null }
 }
+
+/**
+ * Shows the model of a run in which this tab did not train. A reloaded tab may have it already, and
+ * then keeps its local and solo models too.
+ */
+export function receiveImageModel(averagedModel: TrainedModel): void {
+  const knownWeights = useTaughtModels.getState().models?.together.weights
+  const isKnown =
+    knownWeights?.length === averagedModel.weights.length &&
+    knownWeights.every((weight, i) => weight === averagedModel.weights[i])
+  if (!isKnown)
+    useTaughtModels.setState({ models: { together: averagedModel, own: null, alone: null } })
+}

@@ -1,62 +1,39 @@
 /*
  * The background work for the screen "Teach it together", where the tabs of a room train a
  * classifier on their own images. It announces this tab's image counts to the room, collects the
- * trained models, trains a "solo" model on this tab's images alone for comparison, and stores
- * everything for a reload. An insight is what a worker reports beyond its metrics, such as its
- * models.
+ * trained models, and trains a "solo" model on this tab's images alone for comparison. An insight
+ * is what a worker reports beyond its metrics, such as its models.
  */
 
-import { isActive, type ShownRoom, type ShownRun, throttle } from '../../../../app/api/base.ts'
+import { isActive, type ShownRun, throttle } from '../../../../app/api/base.ts'
 import type { SimulationControls } from '../../../../app/api/lab.ts'
 import {
   addToLog,
   buildShownModel,
   findDistinctLocalModel,
   type LabState,
-  leaveStartPage,
   showScreen,
   useInsight,
   useLab,
 } from '../../../../app/api/lab.ts'
 import { runInThread } from '../../../../app/api/threads.ts'
-import { countTrainedExamples, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
-import {
-  getErrorMessage,
-  logIgnored,
-  parseRunConfig,
-  type RunConfig,
-  type TrainedModel,
-} from '../../../../engine/index.ts'
-import { DEFAULT_ROOM } from '../../../../p2p/index.ts'
+import { countTrainedExamples, type Tab } from '../../../../cluster/index.ts'
+import { logIgnored, parseRunConfig, type RunConfig } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { toPublicImageCounts } from '../../room/owners.ts'
-import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
+import type { TaughtClass } from '../../room/taught-classes.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
-import { databaseNames, TabStore } from '../tab-store.ts'
 import { getBackboneStatus, startBackgroundEmbedding } from './background-embedding.ts'
-import { embeddingByImage, useBackbone } from './embeddings.ts'
+import { useBackbone } from './embeddings.ts'
 import { listSimulatedFriends } from './friends.ts'
-import {
-  buildOwnImageExamples,
-  countImagesByClass,
-  ownerByImage,
-  restoreOwnImages,
-  useOwnImages,
-} from './own-images.ts'
-import {
-  deserializeTaughtModels,
-  type StoredModels,
-  serializeTaughtModels,
-  useTaughtModels,
-} from './taught-models.ts'
+import { buildOwnImageExamples, countImagesByClass, useOwnImages } from './own-images.ts'
+import { persistImages } from './stored-images.ts'
+import { useTaughtModels } from './taught-models.ts'
 import { buildScratchSettings } from './teaching-settings.ts'
 import { teachTexts } from './texts.ts'
 
-/**
- * Images may arrive by the dozen, so announcing their counts is throttled, and storing them
- * debounced, by this time.
- */
-const SYNC_DELAY_MS = 400
+/** Images may arrive by the dozen, so announcing their counts is throttled. */
+const ANNOUNCE_INTERVAL_MS = 400
 
 /** Restores what this tab has stored, and starts the subscriptions. */
 export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): Promise<void> {
@@ -82,23 +59,8 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     }
   })
 
-  const storedState = await readStoredState().catch(logIgnored('storage', 'reading stored images'))
-  for (const { bytes, row: embedding, owner } of storedState?.pictures ?? []) {
-    if (embedding) embeddingByImage.set(bytes, embedding)
-    if (owner) ownerByImage.set(bytes, owner)
-  }
-  restoreOwnImages(storedState?.pictures ?? [])
-  // Earlier releases put every browser into DEFAULT_ROOM, so data from there belongs to this
-  // browser's home room.
-  const isStoredRoom = ({ name, isHome }: ShownRoom) =>
-    storedState?.room === name || (isHome && storedState?.room === DEFAULT_ROOM)
-  if (storedState && isStoredRoom(useLab.getState().room)) {
-    if (storedState.models) restoreModels(storedState.models)
-    // A user who has never trained would otherwise see the start page instead of the restored
-    // images.
-    if (storedState.classes.length > 0) leaveStartPage()
-  }
-  const announceCounts = throttle(SYNC_DELAY_MS, () => {
+  await persistImages(tab)
+  const announceCounts = throttle(ANNOUNCE_INTERVAL_MS, () => {
     const counts = countImagesByClass(
       useOwnImages.getState().pictures,
       useLab.getState().room.classes,
@@ -108,65 +70,21 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
       backbone: getBackboneStatus(),
     })
   })
-  const saveState = () => {
-    const { name, classes } = useLab.getState().room
-    const { pictures } = useOwnImages.getState()
-    const { models } = useTaughtModels.getState()
-    const storedImages = pictures.map(({ key, bytes }) => ({
-      key,
-      bytes,
-      row: embeddingByImage.get(bytes),
-      owner: ownerByImage.get(bytes),
-    }))
-    void writeStoredState({
-      room: name,
-      classes,
-      pictures: storedImages,
-      ...(models && { models: serializeTaughtModels(models) }),
-    })
-  }
-  let saveTimer: ReturnType<typeof setTimeout> | undefined
-  const announceAndSave = () => {
-    // Storing rewrites all images. With hundreds, the page would do little else while more of them
-    // come.
-    clearTimeout(saveTimer)
-    saveTimer = setTimeout(saveState, SYNC_DELAY_MS)
-    announceCounts()
-  }
   // The background embedding must subscribe to the images first, so that the announcement of new
   // images already says that their embeddings are pending.
   startBackgroundEmbedding()
-  useOwnImages.subscribe(announceAndSave)
+  useOwnImages.subscribe(announceCounts)
   coordinator.terms.subscribe(announceCounts)
   useBackbone.subscribe(
     (current, previous) =>
-      getBackboneStatus(current) !== getBackboneStatus(previous) && announceAndSave(),
-  )
-  // Every evaluation of a run brings new models. Only the final ones are stored, because all images
-  // are rewritten with them.
-  useTaughtModels.subscribe(
-    ({ models }, previous) =>
-      models !== previous.models && !isActive(useLab.getState().run) && saveState(),
-  )
-  useLab.subscribe(
-    ({ run }, previous) =>
-      previous.run?.config.dataset === 'own' &&
-      isActive(previous.run) &&
-      !isActive(run) &&
-      saveState(),
+      getBackboneStatus(current) !== getBackboneStatus(previous) && announceCounts(),
   )
 
   let hasMeasuredSpeed = false
-  let hasEnteredRoom = false
   const handleRoomChange = (state: LabState, previousClasses: readonly TaughtClass[]) => {
     const { room } = state
-    if (!hasEnteredRoom && room.phase === 'open') {
-      hasEnteredRoom = true
-      if (storedState && isStoredRoom(room) && room.classes.length === 0 && room.tabs.length === 1)
-        restoreClasses(coordinator, storedState)
-    }
     if (room.classes === previousClasses) return
-    announceAndSave()
+    announceCounts()
     if (room.classes.length > 0 && !hasMeasuredSpeed) {
       hasMeasuredSpeed = true
       // Measures how long this tab would train on large images, on the CPU, which every device has.
@@ -228,27 +146,6 @@ function showSoloRun(soloRun: SimulationControls): void {
   })
 }
 
-/** Restores the classes of a room whose only tab was reloaded. */
-function restoreClasses(coordinator: RunCoordinator, { classes }: StoredTeachingState): void {
-  for (const { key, name } of classes)
-    nameClass(coordinator, key, name).catch(logIgnored('data', 'restoring a class'))
-}
-
-/**
- * Shows the models from before a reload, unless the page has a newer one or cannot read them any
- * more.
- */
-function restoreModels(storedModels: StoredModels): void {
-  try {
-    const models = deserializeTaughtModels(storedModels)
-    const newerModels = useTaughtModels.getState().models
-    useTaughtModels.setState({ models })
-    if (newerModels) receiveImageModel(newerModels.together)
-  } catch (error) {
-    addToLog('info', teachTexts.modelLost(getErrorMessage(error)))
-  }
-}
-
 /**
  * Shows this tab's model and the average of all models, which its worker reports at each
  * evaluation.
@@ -266,19 +163,6 @@ function showReportedModels({ runId, models }: ReturnType<typeof useInsight.getS
   })
 }
 
-/**
- * Shows the model of a run in which this tab did not train. A reloaded tab may have it already, and
- * then keeps its local and solo models too.
- */
-export function receiveImageModel(averagedModel: TrainedModel): void {
-  const knownWeights = useTaughtModels.getState().models?.together.weights
-  const isKnown =
-    knownWeights?.length === averagedModel.weights.length &&
-    knownWeights.every((weight, i) => weight === averagedModel.weights[i])
-  if (!isKnown)
-    useTaughtModels.setState({ models: { together: averagedModel, own: null, alone: null } })
-}
-
 /** Returns whether this run has trained a model on this tab's images. */
 function hasTrainedOnOwnImages({ config, workers, simulation }: ShownRun): boolean {
   const { room } = useLab.getState()
@@ -287,23 +171,3 @@ function hasTrainedOnOwnImages({ config, workers, simulation }: ShownRun): boole
     : workers.some(({ id }) => room.tabs.some((tab) => tab.self && tab.id === id))
   return config.dataset === 'own' && hasTakenPart
 }
-
-/** A tab's images, the room's classes and the trained models, as they are stored for a reload. */
-interface StoredTeachingState {
-  /** the room that has the classes */
-  room: string
-  classes: readonly TaughtClass[]
-  /** `row` is the image's embedding, and absent until that has been computed */
-  pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array; owner?: string }[]
-  /** undefined before the first model */
-  models?: StoredModels
-}
-
-const store = new TabStore<StoredTeachingState>(databaseNames.images, teachTexts.storedDataName)
-
-/** Returns what this tab has stored. Rejects if the browser stores nothing. */
-const readStoredState = (): Promise<StoredTeachingState | undefined> => store.get()
-
-/** Replaces what this tab has stored. */
-const writeStoredState = (state: StoredTeachingState): Promise<void> =>
-  store.put(state.pictures.length + state.classes.length === 0 && !state.models ? null : state)

@@ -3,6 +3,7 @@
  * "photo network" for the pretrained backbone, and "friends" for simulated workers.
  */
 
+import { formatNameList } from '../../../../engine/index.ts'
 import { entryTexts } from '../entry-texts.ts'
 
 const formatPictureCount = (count: number) =>
@@ -212,7 +213,8 @@ export const teachTexts = {
   page: 'Web page',
   pageHint:
     'A single file that recognizes things by camera or in pictures, offline and without the lab',
-  storedDataName: 'your pictures and models',
+  storedName: (imageCount: number, classNames: string[]) =>
+    `${formatNameList(classNames) || 'No classes'} (${formatPictureCount(imageCount)})`,
   modelLost: (reason: string) =>
     `The model from before the reload ${reason}. Train again to get a new one.`,
   noPage: (reason: string) => `The page could not be made: ${reason}`,

@@ -12,6 +12,7 @@ import { Card } from '../../../../app/api/widgets.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
 import { columnTypes } from '../../tables/table.ts'
 import { useDataActions } from '../actions.ts'
+import { StoredData } from '../stored/StoredData.tsx'
 import { isSmallEnoughToStore } from './learning.ts'
 import {
   type ChosenFiles,
@@ -109,6 +110,7 @@ function ExampleList({ isDisabled }: { isDisabled: boolean }) {
   return (
     <>
       <p className="dim small">{words.limits}</p>
+      <StoredData kind="table" />
       <h3>{words.examples}</h3>
       <Stack component="ul" gap={8}>
         {exampleTables.map((example) => (

@@ -1,17 +1,23 @@
 /*
  * The background work for the screen "Learn from a table": it collects the model of a finished run,
- * compares it with training on each table alone, and stores the user's files for a reload.
+ * compares it with training on each table alone, and stores the user's files.
  */
 
 import { create } from 'zustand'
 import { isActive } from '../../../../app/api/base.ts'
-import { addToLog, buildShownModel, useInsight, useLab } from '../../../../app/api/lab.ts'
-import type { Tab } from '../../../../cluster/index.ts'
-import { getErrorMessage, logIgnored, sum } from '../../../../engine/index.ts'
+import {
+  addToLog,
+  buildShownModel,
+  showScreen,
+  useInsight,
+  useLab,
+} from '../../../../app/api/lab.ts'
+import { readSafetensors, type Tab } from '../../../../cluster/index.ts'
+import { formatNameList, getErrorMessage, logIgnored, sum } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { isTableModel, type TableModel } from '../../tables/findings.ts'
-import { databaseNames, TabStore } from '../tab-store.ts'
+import { OpenItem } from '../stored/open-item.ts'
 import { inThread } from '../threads.ts'
 import { type ChosenFiles, readChosenFiles, useOwnTable } from './own-table.ts'
 import { getWorkerTables, syncNextTables } from './room-tables.ts'
@@ -30,9 +36,20 @@ export const useTableResults = create<TableResults>()(() => ({ trained: null, fi
 export const receiveTableModel = (trainedModel: TableModel): void =>
   useTableResults.setState({ trained: trainedModel, findings: null })
 
+/** Shows the model in a safetensors file, beside this tab's table. */
+export async function openTableModel(file: File): Promise<void> {
+  try {
+    const trainedModel = readSafetensors(new Uint8Array(await file.arrayBuffer()))
+    if (!isTableModel(trainedModel)) throw new Error(tableTexts.notATableModel)
+    receiveTableModel(trainedModel)
+  } catch (error) {
+    addToLog('error', `${file.name} ${getErrorMessage(error)}.`)
+  }
+}
+
 export function startTableSync(tab: Tab): void {
   syncNextTables(tab)
-  void persistChosenFiles()
+  void persistChosenFiles(tab)
   let comparisonAbort: AbortController | null = null
   useLab.subscribe(({ run }, previous) => {
     if (run?.phase !== 'finished' || !isActive(previous.run) || previous.run.id !== run.id) return
@@ -74,31 +91,49 @@ type StoredChosenFiles = Omit<ChosenFiles, 'files'> & {
   files: { name: string; bytes: ArrayBuffer }[]
 }
 
+const restoreFiles = ({ files, ...options }: StoredChosenFiles): ChosenFiles => ({
+  ...options,
+  files: files.map(({ name, bytes }) => new File([bytes], name)),
+})
+
 /**
  * Stores the user's chosen files (the table's `source`) whenever they change, and restores those
- * from before a reload.
+ * from before a reload. A table that is replaced or removed goes to the trash.
  */
-async function persistChosenFiles(): Promise<void> {
-  const tabStore = new TabStore<StoredChosenFiles>(databaseNames.table, tableTexts.storedDataName)
+async function persistChosenFiles(tab: Tab): Promise<void> {
+  /** the files of the item that this tab has open */
+  let itemFiles: ChosenFiles['files'] | undefined
+  const readStoredFiles = (storedFiles: StoredChosenFiles) => {
+    const chosenFiles = restoreFiles(storedFiles)
+    itemFiles = chosenFiles.files
+    return readChosenFiles(chosenFiles)
+  }
+  const openItem = new OpenItem<StoredChosenFiles>('table', tab, {
+    name: ({ files }) => formatNameList(files.map(({ name }) => name)),
+    show(storedFiles) {
+      showScreen('table')
+      return readStoredFiles(storedFiles)
+    },
+    clear: () => useOwnTable.setState(useOwnTable.getInitialState()),
+  })
+  const storeFiles = async (source: ChosenFiles | null) => {
+    if (source?.files !== itemFiles) openItem.save(null)
+    itemFiles = source?.files
+    if (!source || !isSmallEnoughToStore(source)) return
+    const files = await Promise.all(
+      source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })),
+    )
+    openItem.save({ ...source, files })
+  }
   let writeQueue = Promise.resolve()
   useOwnTable.subscribe(({ source }, previous) => {
     if (source === previous.source) return
-    const storeFiles = async () => {
-      if (!source || !isSmallEnoughToStore(source)) return tabStore.put(null)
-      const files = await Promise.all(
-        source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })),
-      )
-      return tabStore.put({ ...source, files })
-    }
-    // A file that has changed on the disk cannot be read again, and an older table must not come
-    // back in its place.
-    writeQueue = writeQueue.then(storeFiles).catch(() => tabStore.put(null))
+    // A file that has changed on the disk cannot be read again.
+    writeQueue = writeQueue
+      .then(() => storeFiles(source))
+      .catch(logIgnored('storage', 'storing a table'))
   })
-  const storedFiles = await tabStore.get().catch(logIgnored('storage', 'reading a stored table'))
+  const storedFiles = await openItem.restore()
   const { source, progress } = useOwnTable.getState()
-  if (storedFiles && !source && progress === null)
-    await readChosenFiles({
-      ...storedFiles,
-      files: storedFiles.files.map(({ name, bytes }) => new File([bytes], name)),
-    })
+  if (storedFiles && !source && progress === null) await readStoredFiles(storedFiles)
 }

@@ -20,8 +20,8 @@ export const tableTexts = {
     'Your rows never leave this tab. Others see the names of your columns, and without differential privacy also your categories and the sizes of your classes.',
   otherTabAddedTable: (name: string) =>
     `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
+  notATableModel: 'has a model that has not learned from a table',
   notAnImageModel: 'is the model of a table, and cannot name pictures',
-  storedDataName: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
   controls: {
     missing: '“Also counts as missing”',

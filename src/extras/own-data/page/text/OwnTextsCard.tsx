@@ -15,6 +15,7 @@ import { addToLog, countSimulatedWorkers, useLab } from '../../../../app/api/lab
 import { findOwnRank } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { MIN_EXAMPLES } from '../../../../engine/index.ts'
+import { StoredData } from '../stored/StoredData.tsx'
 import { TermsFields } from '../terms/TermsFields.tsx'
 import {
   addTextFiles,
@@ -64,6 +65,7 @@ function TextInputs() {
           if (problem) addToLog('warning', problem)
         }}
       />
+      {!hasTexts(ownTexts) && <StoredData kind="texts" />}
       {ownTexts.files.length > 0 && (
         <Group component="ul" className="text-files" gap="4px 10px">
           {ownTexts.files.map((file) => (

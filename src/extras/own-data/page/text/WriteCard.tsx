@@ -6,7 +6,7 @@ import { Button, Group, NativeSelect, Slider, Textarea } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import type { ShownRun } from '../../../../app/api/base.ts'
 import { pageTexts } from '../../../../app/api/base.ts'
-import { useInsight } from '../../../../app/api/lab.ts'
+import { useInsight, useLab } from '../../../../app/api/lab.ts'
 import { Card, HelpMark } from '../../../../app/api/widgets.ts'
 import { toTrainedModel } from '../../../../cluster/index.ts'
 import type { TrainedModel } from '../../../../engine/index.ts'
@@ -34,17 +34,18 @@ interface ModelOption {
  */
 function useModelOptions(run: ShownRun | null): ModelOption[] {
   const models = useInsight((state) => (run && state.runId === run.id ? state.models : null))
+  const storedModels = useLab(({ replay }) => (run ? replay?.models : undefined))
   const openedModel = useWriting((state) => state.openedModel)
   const options: ModelOption[] = []
   // `models` is keyed by rank. Each worker's entry has its own weights and the averaged ones.
-  const firstWorkerModels = models?.get(Math.min(...models.keys()))
-  if (run && models && firstWorkerModels) {
+  const firstWorkerModels = models?.get(Math.min(...models.keys())) ?? storedModels
+  if (run && firstWorkerModels) {
     options.push({
       value: AVERAGED_MODEL,
       label: words.averagedModel,
       buildModel: () => toTrainedModel(run.config, firstWorkerModels.averaged),
     })
-    if (run.workers.length > 1)
+    if (models && run.workers.length > 1)
       for (const [rank, { own: localWeights }] of [...models].sort(([a], [b]) => a - b))
         options.push({
           value: String(rank),

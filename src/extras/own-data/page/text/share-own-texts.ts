@@ -14,11 +14,10 @@ import {
   useLab,
 } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
-import { logIgnored } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { toPublicPassageCount } from '../../room/owners.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
-import { databaseNames, TabStore } from '../tab-store.ts'
+import { OpenItem } from '../stored/open-item.ts'
 import { countPassages, hasTexts, mergeTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
 import { ownTextTexts } from './texts.ts'
 
@@ -27,7 +26,7 @@ const THROTTLE_INTERVAL_MS = 400
 
 /**
  * Announces to the room how many passages (training examples cut from the texts) this tab has,
- * stores its texts for a reload, and shares the model of a finished run. When another tab begins to
+ * stores its texts, and shares the model of a finished run. When another tab begins to
  * collect texts, this one does too.
  */
 export function startOwnTextsSync(tab: Tab): void {
@@ -46,7 +45,20 @@ export function startOwnTextsSync(tab: Tab): void {
     if (reportedModels) getModelRelay(tab).share(buildShownModel(run, reportedModels.averaged))
   })
 
-  const tabStore = new TabStore<OwnTexts>(databaseNames.texts, ownTextTexts.storedDataName)
+  const openItem = new OpenItem<OwnTexts>('texts', tab, {
+    name: ({ typed, files }) =>
+      ownTextTexts.storedName(
+        typed,
+        files.map(({ name }) => name),
+      ),
+    show({ typed, files }) {
+      useOwnTexts.setState({ typed, files })
+      leaveReplay()
+      if (!isCollecting(useLab.getState())) useLab.setState({ draft: { dataset: 'own-texts' } })
+      useLab.setState({ view: 'predictions', screen: 'dashboard' })
+    },
+    clear: () => useOwnTexts.setState(useOwnTexts.getInitialState()),
+  })
   let announcedPassageCount: number | null = null
   const announcePassages = throttle(THROTTLE_INTERVAL_MS, () => {
     // null tells the room that this tab does not collect texts.
@@ -58,19 +70,16 @@ export function startOwnTextsSync(tab: Tab): void {
   })
   const saveTexts = throttle(THROTTLE_INTERVAL_MS, () => {
     const { typed, files } = useOwnTexts.getState()
-    void tabStore.put(hasTexts({ typed, files }) ? { typed, files } : null)
+    openItem.save(hasTexts({ typed, files }) ? { typed, files } : null)
   })
   coordinator.terms.subscribe(announcePassages)
   useOwnTexts.subscribe(() => {
     announcePassages()
     saveTexts()
   })
-  tabStore.get().then(
-    (storedTexts) =>
-      storedTexts && useOwnTexts.setState((currentTexts) => mergeTexts(storedTexts, currentTexts)),
-    // A failed read is only logged. If the storage is broken, the user is told when saving fails.
-    logIgnored('storage', 'reading stored texts'),
-  )
+  void openItem.restore().then((storedTexts) => {
+    if (storedTexts) useOwnTexts.setState((currentTexts) => mergeTexts(storedTexts, currentTexts))
+  })
   useLab.subscribe((state, previous) => {
     if (isCollecting(state) !== isCollecting(previous)) announcePassages()
     if (state.room !== previous.room) handleRoomChange(state, previous.room)

@@ -3,7 +3,7 @@
  */
 
 import { formatCount, isolateBidi } from '../../../../app/api/base.ts'
-import type { Exposure } from '../../../../engine/index.ts'
+import { type Exposure, formatNameList } from '../../../../engine/index.ts'
 
 export const writingTexts = {
   title: 'Writing',
@@ -18,7 +18,7 @@ export const writingTexts = {
   emptyRecordingOwn: 'A kept run has no samples, because they could repeat your own texts.',
   notYet: 'The models write their first lines after the first evaluation.',
   samplesPending: 'The models are writing their first lines.',
-  replayed: 'A recording does not keep the models. Train again to write with them.',
+  replayed: 'This run has no model. Train again to write with one.',
 
   write: 'Write with the model',
   writeHelp:
@@ -72,7 +72,9 @@ export const ownTextTexts = {
   help: 'The room’s model learns to write like all of these texts. The tabs only tell each other how many passages they have. A passage is a few lines long.',
   private:
     'Your texts never leave this tab. The model may repeat pieces of them, so bring nothing secret.',
-  storedDataName: 'your texts',
+  /** A list that others may see names the files, but quotes nothing that was typed. */
+  storedName: (typedText: string, fileNames: string[]) =>
+    formatNameList([...(typedText.trim() ? ['Typed text'] : []), ...fileNames]),
   joined: (name: string) =>
     `${isolateBidi(name)} is collecting texts for a model that writes like all of you. Add some of yours.`,
 
