@@ -316,12 +316,19 @@ function findFormerValues(stored: RenamedSettings): SettingValues {
   const formerValues = {
     ...(isCifar(run) && getCifarSizesOfVersion10(run, values)),
     ...(run.dataset === 'own' && run.model === 'cnn-tiny' && { imageStatistics: 'cifar10' }),
+    ...(run.dataset === 'own' && getFormerFlips(values)),
     ...(run.algorithm.id === 'own-rule' && { compressUpdates: false }),
   }
   const isSuggestedToday = (path: string) => !['schema', 'user'].includes(today.origins[path])
   // The test set is named even if it has today's size, because that also decides how it is used.
   const changedValues = filterValues(formerValues, isSuggestedToday)
   return { ...switchValues, ...changedValues }
+}
+
+/** Up to version 10, own images were flipped like all others. */
+function getFormerFlips(values: SettingValues): SettingValues {
+  const { horizontalFlip } = tryResolveConfig({ ...values, dataset: 'shapes10' }, LENIENT).config
+  return { horizontalFlip }
 }
 
 /** Up to version 10, only models with a recipe got all of CIFAR, and few runs all test images. */

@@ -147,7 +147,7 @@ export const trainingSettings = {
   },
   augment: {
     schema: z.boolean().default(true),
-    help: 'Random crop with padding 4 and horizontal flip; digits are only cropped',
+    help: 'Random crop with padding 4 and horizontal flip; digits and your own images are only cropped',
     group: 'Data',
     label: 'Crop and flip',
     offValue: false,
@@ -165,7 +165,7 @@ export const trainingSettings = {
   },
   horizontalFlip: {
     schema: z.enum(['random', 'alternate', 'none']).default('random'),
-    help: 'Horizontal flips. random: each image with probability 0.5. alternate: each in every second epoch, so that no two epochs in a row show it the same way. none: for classes that differ by left and right',
+    help: 'Horizontal flips. random: each image with probability 0.5. alternate: each in every second epoch, so that no two epochs in a row show it the same way. none: the default for your own images, whose classes may differ by left and right',
     group: 'Data',
   },
   evaluateEvery: {

@@ -7,7 +7,7 @@
 
 import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
 import { findImportedInputShape, MAX_IMAGE_SIZE, MIN_IMAGE_SIZE } from '../../data/own-format.ts'
-import { modalities, usesBackbone } from '../../modalities/index.ts'
+import { getModality, modalities, usesBackbone } from '../../modalities/index.ts'
 import { isText } from '../../modalities/text-runs.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { findDifferentialPrivacy, hasSecureAggregation } from '../../protection/privacy.ts'
@@ -77,6 +77,13 @@ export function suggestImageFormat(input: StageInput): StageLayers {
   if (!isPretrained && !findDifferentialPrivacy(run))
     layers.push(createDatasetLayer({ imageStatistics: data?.imageStatistics ?? 'auto' }))
   return layers
+}
+
+/** A flip may change the class of a user's image, as with arrows or letters. */
+export function suggestNoFlips({ run }: StageInput): StageLayers {
+  const isAugmented = run.augment && !getModality(run).whyNot.pixelSettings
+  if (run.dataset !== 'own' || !isAugmented) return []
+  return [{ origin: 'dataset', above: 'model', values: { horizontalFlip: 'none' } }]
 }
 
 function suggestForTables(

@@ -6,7 +6,8 @@
 import { type MergedSettings, mergeLayers, type SettingsLayer } from '../layers.ts'
 import type { ResolveContext } from '../types.ts'
 import { suggestCifarTestSet, suggestCifarTrainingSet } from './cifar.ts'
-import { suggestForData, suggestImageFormat, suggestTextOptimizer } from './data.ts'
+import { suggestForData, suggestImageFormat,
+  suggestNoFlips, suggestTextOptimizer } from './data.ts'
 import { deriveFromChoices, suggestSplitLocalTests } from './implied.ts'
 import { suggestForModel } from './model.ts'
 import {
@@ -33,6 +34,7 @@ const stages: readonly RecipeStage[] = [
   deriveFromChoices,
   suggestForModel,
   suggestImageFormat,
+  suggestNoFlips,
   suggestForWorkerCount,
   suggestBatchSizesBySpeed,
   deriveTrainImagesFromIndices,

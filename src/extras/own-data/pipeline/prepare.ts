@@ -122,7 +122,7 @@ export async function configureUserDataRun(
   crossValidate?: (config: RunConfig) => Promise<bigint[]>,
 ) {
   let resolvedSettings = resolveWithData(data, settings, options)
-  const notes = describeSurprisingDefaults(data, resolvedSettings, options)
+  const notes = describeMissingProtection(data, resolvedSettings)
   if (
     crossValidate &&
     canChooseModel({ ...options.file?.values, ...resolvedSettings.choices }) &&
@@ -173,11 +173,10 @@ export function canChooseModel(settings: SettingValues): boolean {
   )
 }
 
-/** Returns notes on defaults that may surprise the user with such data. */
-function describeSurprisingDefaults(
+/** Returns a note if tables get no secure aggregation, although that is their default. */
+function describeMissingProtection(
   data: UserDataFacts,
   { config, origins }: ResolvedSettings,
-  { formatName = toSettingName }: ResolveOptions,
 ): string[] {
   if (
     data.modality === 'tabular' &&
@@ -188,13 +187,5 @@ function describeSurprisingDefaults(
     return [
       `${NO_SECURE_AGGREGATION_NOTE} (a tab lacks Web Crypto, which browsers offer only over https).`,
     ]
-  // `whyNot` holds the reasons why features do not apply to this kind of data.
-  const hasNoPixels = Boolean(getModality(config).whyNot.pixelSettings)
-  const hasUserChosenFlipping = [origins.augment, origins.horizontalFlip].some(
-    (origin) => origin === 'user' || origin === 'file',
-  )
-  if (hasNoPixels || hasUserChosenFlipping) return []
-  return [
-    `Training images are flipped horizontally. If left and right tell your classes apart, set ${formatName('horizontalFlip')} to none.`,
-  ]
+  return []
 }
