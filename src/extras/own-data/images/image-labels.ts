@@ -26,6 +26,7 @@ import {
 export interface SideFile {
   /** its path, in the same form as those of the images */
   file: string
+  bytes: number
   /** @throws TextError if it is no text */
   text(): Promise<string>
 }
@@ -407,6 +408,9 @@ function groupByLabel(
   }
 }
 
+/** A table that is larger than this is mostly about something other than the images. */
+const getMaxLabelTableBytes = (imageCount: number) => 100_000 + 500 * imageCount
+
 /** Returns a warning if the labels in a table contradict the folders. */
 async function describeContradictingTable(
   { classes }: FolderOfClasses,
@@ -415,6 +419,7 @@ async function describeContradictingTable(
 ): Promise<string | null> {
   const findPositions = tables.length > 0 ? createImageLookup(imagePaths) : () => []
   for (const table of tables) {
+    if (table.bytes > getMaxLabelTableBytes(imagePaths.length)) continue
     const { labels, column, isCertain } =
       (await readTableLabels(table, imagePaths, findPositions).catch(() => null)) ?? {}
     const contradictsFolders = classes.some(

@@ -4,7 +4,7 @@
  * client: a person or site whose images stay together on one worker.
  */
 
-import { rmSync } from 'node:fs'
+import { rmSync, statSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -227,14 +227,21 @@ async function listSideFiles(
 ): Promise<SideFile[]> {
   const parentDirectory = path.dirname(path.resolve(folder))
   const siblingFiles = (await readdir(parentDirectory).catch(() => [])).sort()
-  const toSideFile = (file: string, source: string) => ({
-    file,
-    text: () => readTextFile(source, MAX_TABLE_BYTES),
-  })
-  return [
-    ...otherFiles.map((file) => toSideFile(file, path.join(directory, file))),
-    ...siblingFiles.map((file) => toSideFile(`../${file}`, path.join(parentDirectory, file))),
-  ].filter(({ file }) => isPossibleLabelFile(file))
+  const candidates = [
+    ...otherFiles.map((file) => ({ file, source: path.join(directory, file) })),
+    ...siblingFiles.map((file) => ({
+      file: `../${file}`,
+      source: path.join(parentDirectory, file),
+    })),
+  ]
+  return candidates
+    .filter(({ file }) => isPossibleLabelFile(file))
+    .map(({ file, source }) => ({
+      file,
+      // A broken link has no size, and fails only if it is read.
+      bytes: statSync(source, { throwIfNoEntry: false })?.size ?? 0,
+      text: () => readTextFile(source, MAX_TABLE_BYTES),
+    }))
 }
 
 /** Takes the outermost folder of each file for its owner. Owners are sorted by name. */

@@ -82,6 +82,7 @@ export async function readDroppedImages(
     else if (isPossibleLabelFile(path))
       result.sideFiles.push({
         file: path,
+        bytes: file.size,
         text: async () => decodeText(new Uint8Array(await file.arrayBuffer())),
       })
     else {
