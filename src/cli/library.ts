@@ -6,7 +6,7 @@
 import { availableParallelism } from 'node:os'
 import { createLibrary } from '../library/api/library.ts'
 import { ensureBackbone } from './datasets/backbone.ts'
-import { startTrainingThread } from './worker/start-training-thread.ts'
+import { takeLibraryThread } from './worker/library-thread.ts'
 
 /**
  * The number of joined rooms. While there is one, Node has the browser globals that WebRTC needs.
@@ -19,24 +19,7 @@ export const { simulate, join, loadModel } = createLibrary({
   lab: null,
   loadBackbone: () => ensureBackbone(),
 
-  startWorker(onEvent, onError, datasetsUrl) {
-    const { port1, port2 } = new MessageChannel()
-    const workers = [
-      { port: port2, folder: null, sendsModels: true, readsLocalFiles: datasetsUrl === '' },
-    ]
-    // As in `lab simulate`, a GPU is used only when it is asked for, because it rounds differently.
-    const thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) =>
-      onError(message),
-    )
-    port1.onmessage = ({ data }) => onEvent(data)
-    return {
-      post: (command, transfer = []) => port1.postMessage(command, transfer),
-      close() {
-        port1.close()
-        thread.end()
-      },
-    }
-  },
+  startWorker: takeLibraryThread,
 
   async openWebRtc(iceServers) {
     const [{ providePageGlobals }, { filterUsableIceServers }] = await Promise.all([

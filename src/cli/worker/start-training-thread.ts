@@ -25,7 +25,7 @@ export interface TrainingThreadData {
 export function startTrainingThread(
   workerData: TrainingThreadData,
   onError: (error: Error) => void,
-): { end(): void } {
+): { end(): void; setKeepsProcessAlive(keepsAlive: boolean): void } {
   // Node's MessagePort is the same as the web's, but its type differs. `execArgv` is emptied
   // because flags such as --input-type are only for the program that was started.
   const thread = new Worker(entryPoint, {
@@ -37,5 +37,8 @@ export function startTrainingThread(
   thread.on('exit', (code) =>
     onError(new Error(`a training thread stopped unexpectedly (exit code ${code})`)),
   )
-  return { end: () => void thread.removeAllListeners('exit').terminate() }
+  return {
+    end: () => void thread.removeAllListeners('exit').terminate(),
+    setKeepsProcessAlive: (keepsAlive) => (keepsAlive ? thread.ref() : thread.unref()),
+  }
 }

@@ -3,7 +3,8 @@ import type { WorkerCommand, WorkerEvent } from '../../cluster/index.ts'
 /** The handle of a thread that does the training. */
 export interface StartedWorker {
   post(command: WorkerCommand, transfer?: Transferable[]): void
-  close(): void
+  /** @param isIdle its run has finished, so the environment may give the thread to the next one */
+  close(isIdle?: boolean): void
 }
 
 /** What the library needs from its platform: Node, the lab's own pages, or another site's page. */

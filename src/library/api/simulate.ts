@@ -46,7 +46,7 @@ interface SimulateOptions {
   signal?: AbortSignal
 }
 
-/** Starts a training thread that simulates the workers, and ends with the run. */
+/** Simulates the workers in a training thread. */
 export function runSimulation(
   environment: Environment,
   settings?: Settings,
@@ -74,11 +74,15 @@ export function runSimulation(
     printWarnings(notes)
     const backends = Array.from({ length: config.workers }, () => null)
     const summary = new RunningSummary({ run: '', simulated: true, config, backends })
+    const runId = bytesToHex(randomBytes(16))
     let trainingThread: StartedWorker | undefined
+    let hasFinished = false
     const averagedWeights = new Promise<Float32Array>((resolve, reject) => {
       let weights: Float32Array = new Float32Array()
       let finishedCount = 0
       const handleWorkerEvent = (event: WorkerEvent) => {
+        // The thread may still report on the run that it had before.
+        if ('run' in event && event.run !== runId) return
         if (event.type === 'progress')
           emit({ type: 'preparing', stage: event.stage, fraction: event.fraction })
         else if (event.type === 'ready') trainingThread?.post({ type: 'go' })
@@ -104,7 +108,7 @@ export function runSimulation(
       trainingThread.post({ type: 'cores', maxCount: environment.cores })
       trainingThread.post({
         type: 'simulate',
-        run: bytesToHex(randomBytes(16)),
+        run: runId,
         config,
         datasetsUrl,
         userExamples: shards,
@@ -113,6 +117,7 @@ export function runSimulation(
     })
     try {
       const weights = await raceWithAbort(averagedWeights, signal)
+      hasFinished = true
       const { privacy, disagreement, warnings = [] } = summary.build('finished')
       printWarnings(warnings)
       const trainedModel = {
@@ -129,7 +134,7 @@ export function runSimulation(
         ),
       }
     } finally {
-      trainingThread?.close()
+      trainingThread?.close(hasFinished)
     }
   }, signal)
 }
