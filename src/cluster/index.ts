@@ -83,7 +83,7 @@ export {
   isPacedByWebRtc,
   wouldBenefitFromCompression,
 } from './limits/duration.ts'
-export { type MachineMemory, NotEnoughMemoryError } from './limits/memory.ts'
+export { checkMemory, type MachineMemory, NotEnoughMemoryError } from './limits/memory.ts'
 export { PaceMeter } from './limits/pace-meter.ts'
 export { countTrainedExamples } from './limits/run-work.ts'
 export { estimateLastEvaluation, estimateSecondsLeft } from './limits/time-left.ts'
@@ -147,7 +147,7 @@ export {
 export { findStepsToLoss, scoreStepsToLoss, smoothLosses } from './results/steps-to-loss.ts'
 export { RunningSummary, type RunSummary, summarizeRun } from './results/summary.ts'
 export { watchForWarnings } from './results/warnings.ts'
-export { placeSimulation } from './simulation/placement.ts'
+export { countUsefulThreads, placeSimulation } from './simulation/placement.ts'
 export { readSavedWorker, simulate } from './simulation/simulation.ts'
 export type { SavedWorkers, SimulatedWorkerState } from './simulation/types.ts'
 export type { SimulationResult } from './simulation/whole-run.ts'

@@ -6,12 +6,18 @@
 import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Command } from 'commander'
-import { placeSimulation, type SimulationResult } from '../../cluster/index.ts'
+import {
+  checkMemory,
+  countUsefulThreads,
+  placeSimulation,
+  type SimulationResult,
+} from '../../cluster/index.ts'
 import {
   BackendSelector,
   ConfigError,
   getMaxWorkersForClients,
   isOnGpu,
+  type RunConfig,
   usesClientSampling,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
@@ -84,12 +90,29 @@ export function createSimulateCommand(extras: Extras): Command {
       run.origins.workers = 'implied'
     }
     const links = run.resumed ? getResumedLinkModel(run.resumed, flags) : toLinkModel(flags)
-    if (flags.dryRun) return printDryRun(run, flags.json)
+    if (flags.dryRun) {
+      await refuseOversizedRun(run.config, links, flags.threads)
+      return printDryRun(run, flags.json)
+    }
     const outcome = await executeRun(extras, { ...run, links }, (runToTrain) =>
       simulateInProcess(runToTrain, { ...flags, links }),
     )
     await printRunResult(outcome, flags, () => describeSimulatedTime(outcome.summary, links))
   })
+}
+
+/**
+ * Checks the memory as the run itself would, but without opening a backend.
+ * @throws LabError `backend` if the run cannot fit
+ */
+async function refuseOversizedRun(
+  config: RunConfig,
+  links: LinkModel | undefined,
+  maxThreads = availableParallelism(),
+): Promise<void> {
+  if (isOnGpu(config.backend)) return
+  const threads = countUsefulThreads(config, Boolean(links), maxThreads)
+  await checkMemory(config, threads, getMachineMemory())
 }
 
 /**

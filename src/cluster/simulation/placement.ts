@@ -84,7 +84,7 @@ export async function placeSimulation(
   const localBackend =
     backend ??
     (localDataAccess && (await openBackendFor(config, localWorkers, computer, progressOptions)))
-  const usefulThreads = Math.min(countCpuThreads(config, localWorkers, maxThreads), config.workers)
+  const usefulThreads = countUsefulThreads(config, Boolean(links), maxThreads)
   const backendChoice = localBackend?.choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
   const wantedThreads = isOnGpu(backendChoice.name) ? 1 : usefulThreads
@@ -130,6 +130,10 @@ export async function placeSimulation(
     throw error
   }
 }
+
+/** Returns among how many threads the workers of a simulation on the CPU are divided. */
+export const countUsefulThreads = (config: RunConfig, hasLinks: boolean, maxThreads: number) =>
+  Math.min(countCpuThreads(config, { kind: 'simulated', hasLinks }, maxThreads), config.workers)
 
 const needsDatasetFiles = (config: RunConfig) =>
   /** The built-in data set is generated, and has no files. */
