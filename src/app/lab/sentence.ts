@@ -198,7 +198,7 @@ function describeProgress(
   const task = getTask(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
-    return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeConsensusDistance(result, config)}.`
+    return `After a training upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeConsensusDistance(result, config)}.`
   const { mean, worst, averaged } = result.accuracy
   const minTestImageCount = result.tested?.fewest ?? countLocalTestImages(config)
   const samplingNoise = computeAccuracyNoise(mean, minTestImageCount)
@@ -216,7 +216,7 @@ function describeProgress(
   if (partners === 'nobody')
     return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeConsensusDistance(result, config)}.`
   const latestAccuracy = result.averagedStep === result.step ? (averaged ?? mean) : mean
-  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latestAccuracy)}. ${describeConsensusDistance(result, config)}.`
+  return `After a training upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latestAccuracy)}. ${describeConsensusDistance(result, config)}.`
 }
 
 /** Describes the quality of a language model by its test loss in bits per character. */

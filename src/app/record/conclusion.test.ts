@@ -233,7 +233,7 @@ it('says nothing about a class of the user’s images on which a worker was not 
     { shards },
   )
   expect(describeConclusion(run, [])).toBe(
-    'The averaged model reaches 90 % test accuracy, with an upload of 2.0 MB per worker.',
+    'The averaged model reaches 90 % test accuracy, with a training upload of 2.0 MB per worker.',
   )
 })
 
@@ -388,7 +388,7 @@ it('uses bits per character for language models', () => {
   })
   const together = run(text, [2.5, 2.5], 2.5, 3e6)
   expect(describeConclusion(together, [])).toBe(
-    'The averaged model has a test loss of 2.50 bits per character, with an upload of 3.0 MB per worker.',
+    'The averaged model has a test loss of 2.50 bits per character, with a training upload of 3.0 MB per worker.',
   )
   const alone: RunConfigInput = { ...text, algorithm: { id: 'local' } }
   const apart = run(alone, [3, 3.2], 3.6, 0)

@@ -32,7 +32,12 @@ import { formatBits, formatBytes, formatCount, formatNumber, isolateBidi } from 
 import { formatStep, formatStepCount } from '../base/texts/labels.ts'
 import { describeAveragedResult } from './averaged-result.ts'
 import { summarizeNames } from './cluster-view.ts'
-import { findLatestClassAccuracies, findLatestResult, isExactConsensus } from './metrics/latest.ts'
+import {
+  findLatestClassAccuracies,
+  findLatestResult,
+  isExactConsensus,
+  type LatestResult,
+} from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 import { describeChange, findOnlyDifference } from './past-runs/difference.ts'
 import {
@@ -124,7 +129,8 @@ function describeStoppedRun({ config, metrics }: EndedRun, evaluation: RunResult
 const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
 const describeMeanAccuracy = (mean: number) =>
   `the local models reach ${formatWholePercent(mean)} test accuracy on average`
-const describeUpload = (bytes: number) => `with an upload of ${formatBytes(bytes)} per worker`
+const describeUpload = (bytes: number) =>
+  `with a training upload of ${formatBytes(bytes)} per worker`
 
 const countTestImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
@@ -165,7 +171,7 @@ const describeClientUpload = (metrics: MetricsStore) =>
 /** Describes the accuracy of a run that has no other run to be compared with. */
 function describeAccuracy(
   { config, metrics }: EndedRun,
-  { accuracy: { mean, worst, averaged }, sentBytes }: RunResult,
+  { accuracy: { mean, worst, averaged }, sentBytes }: LatestResult,
 ): string {
   const classCount = findLatestClassAccuracies(metrics)?.workers[0]?.accuracies.length || 1
   const chanceAccuracy = 1 / classCount
@@ -186,7 +192,7 @@ function describeAccuracy(
 
 function describeTabularResult(
   { config }: EndedRun,
-  { accuracy, regression, sentBytes }: RunResult,
+  { accuracy, regression, sentBytes }: LatestResult,
   tableLayout: TableLayout,
 ): string {
   const { mean, averaged } = regression?.r2 ?? accuracy
@@ -251,7 +257,7 @@ function describeDivergence(run: EndedRun, earlierRuns: readonly EarlierResult[]
  */
 function compareAccuracy(
   run: EndedRun,
-  { accuracy, sentBytes }: RunResult,
+  { accuracy, sentBytes }: LatestResult,
   earlierRuns: readonly EarlierResult[],
 ): string | null {
   const { config } = run
@@ -312,7 +318,7 @@ const formatLossInBits = (loss: number) => formatBits(bitsPerCharacter(loss))
 /** Describes the test loss of a language model, and that of the local models if they are worse. */
 function describeTextLoss(
   { config, workers, metrics }: EndedRun,
-  { loss, sentBytes }: RunResult,
+  { loss, sentBytes }: LatestResult,
 ): string {
   if (usesClientSampling(config))
     return `The global model has a test loss of ${formatLossInBits(loss.mean)} bits per character, ${describeClientUpload(metrics)}.`
@@ -337,7 +343,7 @@ const SEED_NOISE_BITS = 0.03
  */
 function compareTextLoss(
   run: EndedRun,
-  { loss, sentBytes }: RunResult,
+  { loss, sentBytes }: LatestResult,
   earlierRuns: readonly EarlierResult[],
 ): string | null {
   const { config } = run

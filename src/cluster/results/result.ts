@@ -75,11 +75,6 @@ export interface RunResult {
    * without clients, and with differential privacy.
    */
   clientAccuracy: { low: number; median: number; high: number } | null
-  /**
-   * The bytes that a worker had sent, as the mean over the workers: vectors (payload) and their
-   * message headers (framing).
-   */
-  sentBytes: number
 }
 
 /**
@@ -121,9 +116,6 @@ export function computeRunResult(
     averagedStep: averagedEvaluation.averagedAccuracy === null ? null : averagedEvaluation.step,
     consensusDistance: averagedEvaluation.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },
-    sentBytes: computeMean(
-      lastEvaluations.map(({ payloadBytes, framingBytes }) => payloadBytes + framingBytes),
-    ),
   }
 }
 

@@ -23,6 +23,7 @@ import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
+import { findControlBytes } from '../../record/charts/bytes.ts'
 import { chartTexts, getSpectralGapLabel } from '../../record/charts/texts.ts'
 import { findLatestResult, isExactConsensus } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -139,8 +140,12 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
     {
       name: 'Sent by all',
       value: formatBytes(sum(metrics.listWorkers().map(({ sentBytes }) => sentBytes))),
+      note: 'for training, including workers that have left',
     },
   )
+  const controlBytes = findControlBytes(metrics)
+  if (controlBytes)
+    facts.push({ name: 'Control messages per worker', value: formatBytes(controlBytes) })
   if (isCrossDevice && figures.serverBytes)
     facts.push({ name: chartTexts.sentByClients, value: formatBytes(figures.serverBytes) })
   if (run.parameters !== null)

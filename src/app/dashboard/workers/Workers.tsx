@@ -115,10 +115,11 @@ const countEvaluations = (metrics: MetricsStore) => metrics.evaluationCount
 function Invariants() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics(countEvaluations)
-  // All workers report the same consensus distance and tracker error, so any worker that has them
-  // will do.
+  // All workers report the same consensus distance and tracker error, but one that has left has
+  // only old ones.
   const evaluations = metrics
     .listWorkers()
+    .sort((a, b) => b.step - a.step)
     .find(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)?.evaluations
   const lastEvaluation = evaluations?.row(evaluations.findLastRowWith('consensusDistance'))
   const consensusDistance = lastEvaluation?.consensusDistance ?? Number.NaN

@@ -137,7 +137,7 @@ function stackLayers(layers: Layer[]): Record<string, number> {
 }
 
 /** Returns the mean bytes of control messages per worker, or null until a worker has finished. */
-function findControlBytes(metrics: MetricsStore): number | null {
+export function findControlBytes(metrics: MetricsStore): number | null {
   const workers = metrics.listWorkers()
   if (workers.every(({ finished }) => finished === null)) return null
   return computeMean(workers.map(({ finished }) => finished?.sentBytes.control ?? 0))

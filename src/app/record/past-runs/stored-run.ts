@@ -35,7 +35,7 @@ import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
 import { getShortOptionLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
-import { findLatestResult } from '../metrics/latest.ts'
+import { computeUploadPerWorker, findLatestResult } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 
 /** How a run ended. */
@@ -157,9 +157,7 @@ export function computeRunFigures(metrics: MetricsStore): RunFigures {
     accuracy: result?.accuracy ?? null,
     loss: result?.loss ?? null,
     ...(result?.regression && { regression: result.regression }),
-    sentBytes: metrics.isEmpty
-      ? 0
-      : computeMean(metrics.listWorkers().map(({ sentBytes }) => sentBytes)),
+    sentBytes: computeUploadPerWorker(metrics),
     ...(metrics.workersChanged && { workersChanged: true }),
     ...(serverBytes && { serverBytes }),
   }

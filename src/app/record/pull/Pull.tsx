@@ -87,7 +87,7 @@ export function PullLegend({ gradientAngle, directionAngle, sketchedDistance }: 
       {renderAngle('gradient', 'Angle between their own gradients', gradientAngle)}
       {renderAngle('direction', 'Angle between the directions they take', directionAngle)}
       <div>
-        <dt>Distance from the mean model</dt>
+        <dt>Consensus distance before a round</dt>
         <dd>
           {isExactConsensus(sketchedDistance)
             ? 0

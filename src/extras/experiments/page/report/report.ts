@@ -103,7 +103,7 @@ function renderSettingsTable(settings: ReturnType<typeof listFormattedSettings>)
 }
 
 function listResultFacts(
-  { id, end, config, backends, simulated, parameters: parameterCount, seats }: StoredRun,
+  { id, end, config, backends, simulated, parameters: parameterCount, seats, figures }: StoredRun,
   metrics: MetricsStore,
 ): Facts {
   const {
@@ -147,7 +147,7 @@ function listResultFacts(
       samplesClients || consensusDistance === null ? null : formatNumber(consensusDistance),
     ],
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
-    [labels.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
+    [labels.sent, formatBytes(figures.sentBytes)],
     [
       labels.sentByAll,
       [formatBytes(sentBytes.payload + sentBytes.framing), ...bytesByKind].join(', '),
