@@ -300,7 +300,6 @@ test('a browser without WebRTC says that it is alone, and trains simulated worke
   const download = page.waitForEvent('download')
   await page.getByRole('button', { name: /^Download “/ }).click()
   expect((await download).suggestedFilename()).toMatch(/\.zip$/)
-  await page.screenshot({ path: '/tmp/s6.png' })
   await devTools.send('Storage.overrideQuotaForOrigin', { origin: new URL(server.url).origin })
   await page.getByRole('button', { name: 'Try again' }).click()
   await expect.poll(() => entriesIn(page, 'tabswarm', 'models')).toHaveLength(1)

@@ -6,6 +6,7 @@ import type { Root } from 'react-dom/client'
 import { removeOpfsDatasets } from '../../cluster/index.ts'
 import { getErrorMessage } from '../../engine/index.ts'
 import type { RemovalRole } from '../base/removal.ts'
+import { ThemeProvider } from '../base/widgets/ThemeProvider.tsx'
 
 const texts = {
   removing: 'Removing everything…',
@@ -35,11 +36,13 @@ async function removeEverything(onBlocked: () => void): Promise<void> {
 export async function showRemoval(root: Root, role: RemovalRole): Promise<void> {
   const show = (message: string, link?: ReactNode) =>
     root.render(
-      <main style={{ display: 'block', margin: '20vh auto', padding: 16, maxWidth: 560 }}>
-        <h1>Tabswarm</h1>
-        <p role="status">{message}</p>
-        {link}
-      </main>,
+      <ThemeProvider>
+        <main style={{ display: 'block', margin: '20vh auto', padding: 16, maxWidth: 560 }}>
+          <h1>Tabswarm</h1>
+          <p role="status">{message}</p>
+          {link}
+        </main>
+      </ThemeProvider>,
     )
   const link = <a href={location.pathname}>{texts.startAnew}</a>
   try {

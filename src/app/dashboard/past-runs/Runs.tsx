@@ -3,7 +3,7 @@
  * exported and deleted, and files of other runs can be imported.
  */
 
-import { useMemo, useState } from 'react'
+import { useEffect, useMemo, useState } from 'react'
 import { nameByDifferences } from '../../record/past-runs/difference.ts'
 import './runs.css'
 import { Button, FileButton, Group, Stack, Tooltip } from '@mantine/core'
@@ -15,9 +15,15 @@ import { isStorageEvictedAfterAWeek } from '../../base/storage.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { SectionBoundary } from '../../base/widgets/SectionBoundary.tsx'
 import { useStorageRefusal } from '../../lab/past-runs/open-archive.ts'
-import { moveRunToTrash, restoreRun, useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
+import {
+  loadNewestRuns,
+  moveRunToTrash,
+  restoreRun,
+  useStoredRuns,
+} from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { listRunsWithCheckpoint } from '../../record/database/checkpoints.ts'
+import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { StorageCard } from '../storage/StorageCard.tsx'
 import { Trash } from '../storage/Trash.tsx'
 import { UnstoredList } from '../storage/UnstoredList.tsx'
@@ -34,7 +40,7 @@ interface OpenFileProps {
 }
 
 export default function Runs({ onOpen }: OpenFileProps) {
-  const runs = useStoredRuns((state) => state.runs)
+  const runs = useListedRuns()
   const storageError = useStorageRefusal()
   // The query fails if the browser blocks storage.
   const idsWithCheckpoint = useLiveQuery(() =>
@@ -122,6 +128,17 @@ export default function Runs({ onOpen }: OpenFileProps) {
       {!isEmbedded && !storageError && <StorageCard />}
     </Stack>
   )
+}
+
+/** Returns all runs, or the newest ones while a page that has just opened reads a long list. */
+function useListedRuns(): readonly ArchivedRun[] | null {
+  const allRuns = useStoredRuns((state) => state.runs)
+  const [newestRuns, setNewestRuns] = useState<ArchivedRun[]>([])
+  const isReading = allRuns === null
+  useEffect(() => {
+    if (isReading) logFailure(loadNewestRuns().then(setNewestRuns))
+  }, [isReading])
+  return allRuns ?? (newestRuns.length > 0 ? newestRuns : null)
 }
 
 /** Wraps the error message of a row that has failed to render, so that it fits into the table. */

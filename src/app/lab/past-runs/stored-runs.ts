@@ -73,13 +73,18 @@ export async function loadStoredRuns(): Promise<readonly ArchivedRun[]> {
 /** The very newest runs may still train, or be in the trash. */
 const NEWEST_RUN_CANDIDATES = 20
 
+/** Returns the runs that have ended last, much sooner than a long list of all. */
+export async function loadNewestRuns(): Promise<ArchivedRun[]> {
+  if (!(await hasArchive())) return []
+  const newestRuns = await (await getArchive()).list(NEWEST_RUN_CANDIDATES)
+  return newestRuns.filter(await queryListedRuns())
+}
+
 /** Returns the run that has ended last, usually without reading the others. */
 export async function loadNewestRun(): Promise<ArchivedRun | undefined> {
   if (!(await hasArchive())) return undefined
-  const archive = await getArchive()
-  const isListed = await queryListedRuns()
-  const newestRuns = await archive.list(NEWEST_RUN_CANDIDATES)
-  return newestRuns.find(isListed) ?? (await archive.list()).find(isListed)
+  const [newestRun] = await loadNewestRuns()
+  return newestRun ?? (await (await getArchive()).list()).find(await queryListedRuns())
 }
 
 /** Returns the record of a run, even if that still trains or is in the trash. */

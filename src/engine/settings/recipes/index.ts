@@ -6,8 +6,7 @@
 import { type MergedSettings, mergeLayers, type SettingsLayer } from '../layers.ts'
 import type { ResolveContext } from '../types.ts'
 import { suggestCifarTestSet, suggestCifarTrainingSet } from './cifar.ts'
-import { suggestForData, suggestImageFormat,
-  suggestNoFlips, suggestTextOptimizer } from './data.ts'
+import { suggestForData, suggestImageFormat, suggestNoFlips, suggestTextOptimizer } from './data.ts'
 import { deriveFromChoices, suggestSplitLocalTests } from './implied.ts'
 import { suggestForModel } from './model.ts'
 import {

@@ -8,7 +8,6 @@
 
 import {
   findDifferentialPrivacy,
-  getModality,
   listNoteTexts,
   MIN_SECURE_AGGREGATION_WORKERS,
   NO_SECURE_AGGREGATION_NOTE,
@@ -18,7 +17,6 @@ import {
   resolveConfig,
   type SettingValues,
   shouldCrossValidate,
-  toSettingName,
   tryResolveConfig,
   type UserDataFacts,
 } from '../../../engine/index.ts'

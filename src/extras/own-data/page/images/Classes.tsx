@@ -78,7 +78,6 @@ export function Classes({ cameraClassKey, onCamera }: Props) {
           ))}
         </ul>
       )}
-      {classes.length === 0 && !isLockedByOther && <StoredData kind="images" />}
       {!isTraining && !isLockedByOther && <AddClassForm />}
       {!isTraining && (!isLockedByOther || classes.length > 0) && <FolderDropZone />}
       {classes.length === 0 && (
@@ -89,6 +88,7 @@ export function Classes({ cameraClassKey, onCamera }: Props) {
           </Button>
         </Group>
       )}
+      {classes.length === 0 && !isLockedByOther && <StoredData kind="images" />}
     </section>
   )
 }
