@@ -24,11 +24,13 @@ test('a table, its terms and its model outlive their tab, until they are deleted
   await first.goto(`${server.url}?simulated=true`)
   await press(first, 'Bring your own table')
   const rows = Array.from({ length: 200 }, (_, i) => `${20 + i / 2},${340 + 6 * i}`)
-  await first.getByLabel('Choose a CSV or Excel file').setInputFiles({
-    name: 'flats.csv',
-    mimeType: 'text/csv',
-    buffer: Buffer.from(['area,rent', ...rows].join('\n')),
-  })
+  const chooseTable = () =>
+    first.getByLabel('Choose a CSV or Excel file').setInputFiles({
+      name: 'flats.csv',
+      mimeType: 'text/csv',
+      buffer: Buffer.from(['area,rent', ...rows].join('\n')),
+    })
+  await chooseTable()
   await press(first, /^Train/)
   await new Tab(first).waitForPhase('finished')
   await expect.poll(() => entriesIn(first, 'tabswarm', 'models')).toHaveLength(1)
@@ -45,10 +47,16 @@ test('a table, its terms and its model outlive their tab, until they are deleted
   await expect(first.locator('.notices')).toContainText('model.safetensors')
   await expect(part(first, 'Your table')).toContainText('200 rows')
 
+  await chooseTable()
+  await expect(part(first, 'Try a new row')).toHaveCount(0)
+  await expect.poll(() => listItems(first)).toContain('deletedAtMs')
+
   await dpBox(first).check()
   await expect
     .poll(() => entriesIn(first, 'tabswarm', 'itemValues'))
-    .toMatchObject([{ terms: { differentialPrivacy: true } }])
+    .toContainEqual(
+      expect.objectContaining({ terms: expect.objectContaining({ differentialPrivacy: true }) }),
+    )
 
   const second = await context.newPage()
   await showRuns(second, server.url)
@@ -67,7 +75,8 @@ test('a table, its terms and its model outlive their tab, until they are deleted
   expect(await violations(third)).toEqual([])
   await press(third, 'Delete “flats.csv”')
   await expect(part(second, 'Your table')).not.toContainText('200 rows')
-  await third.getByText('Trash (1)').click()
+  // The table that was replaced is in the trash too.
+  await third.getByText('Trash (2)').click()
   await press(third, 'Restore “flats.csv”')
   await expect(part(second, 'Kept in this browser')).toBeVisible()
   await press(second, 'Open “flats.csv”')

@@ -50,6 +50,11 @@ export async function openTableModel(file: File): Promise<void> {
 export function startTableSync(tab: Tab): void {
   syncNextTables(tab)
   void persistChosenFiles(tab)
+  // The results are about the table that was replaced. Their model is kept with its run.
+  useOwnTable.subscribe(({ source }, { source: previousSource }) => {
+    if (source && previousSource && source.files !== previousSource.files)
+      useTableResults.setState({ trained: null, findings: null })
+  })
   let comparisonAbort: AbortController | null = null
   useLab.subscribe(({ run }, previous) => {
     if (run?.phase !== 'finished' || !isActive(previous.run) || previous.run.id !== run.id) return
