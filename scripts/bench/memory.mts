@@ -13,8 +13,7 @@ import { labScript } from '../../src/cli/system/paths.ts'
 import { formatCsv } from '../../src/library/index.ts'
 
 const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))
-const COMMON =
-  '--threads 2 --steps 2 --local-steps 1 --test-images 10 --batch-size 8 --evaluate-every 0'
+const COMMON = '--threads 2 --steps 2 --local-steps 1 --test-images 10 --evaluate-every 0'
 const RUNS = [
   '--workers 2',
   '--workers 32',
@@ -36,9 +35,10 @@ const RUNS = [
  */
 async function measure(flags: string): Promise<[string, string]> {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-memory-'))
+  const batchFlag = flags.includes('--batch-size') ? '' : ' --batch-size 8'
   const child = spawn(
     process.execPath,
-    [labScript, 'simulate', '--out', out, ...`${COMMON} ${flags}`.split(' ')],
+    [labScript, 'simulate', '--out', out, ...`${COMMON}${batchFlag} ${flags}`.split(' ')],
     {
       stdio: ['ignore', 'ignore', 'pipe'],
     },

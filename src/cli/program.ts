@@ -9,6 +9,7 @@ import { createSimulateCommand } from './commands/simulate.ts'
 import { createTraceCommand } from './commands/trace.ts'
 import { createWorkerCommand } from './commands/worker.ts'
 import type { Extras } from './extras.ts'
+import { handleRepeatedFlags } from './flags/repeated-flags.ts'
 import { addExamplesToHelp } from './help/examples.ts'
 import { applyHelpStyle } from './help/help-style.ts'
 import { commandName } from './system/paths.ts'
@@ -31,7 +32,7 @@ export function createLabProgram(extras: Extras): Command {
     .addCommand(createCompletionCommand())
   for (const command of extras.commands.flatMap((extra) => extra.commands?.(extras) ?? []))
     program.addCommand(command)
-  return addPathResolution(applyHelpStyle(addExamplesToHelp(program, extras)))
+  return handleRepeatedFlags(addPathResolution(applyHelpStyle(addExamplesToHelp(program, extras))))
 }
 
 /**

@@ -458,6 +458,7 @@ export {
   decodeText,
   parseJsonText,
   TextError,
+  toStrictJson,
 } from './text/text-bytes.ts'
 export {
   describeAllowedNumbers,

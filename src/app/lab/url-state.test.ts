@@ -8,6 +8,14 @@ import { parseUrl, separateInvalidFields, writeUrl } from './url-state.ts'
 const base = new URL('http://localhost:8080/')
 
 describe('parseUrl', () => {
+  it('merges a repeated list, and reports any other setting with two values', () => {
+    const read = (query: string) => parseUrl(new URL(`?dataset=own&${query}`, base))
+    expect(read('classNames=a&classNames=b&seed=1&seed=1')).toEqual(read('classNames=a,b&seed=1'))
+    expect(read('classNames=a,b&alpha=1&alpha=2').problems).toEqual([
+      { field: 'alpha', message: 'is given twice; allowed: one value. The last is used' },
+    ])
+  })
+
   it('reads short names like paths, and says if noise would not be added', () => {
     const read = (query: string) => parseUrl(new URL(`?v=6&${query}`, base))
     const standard = read(

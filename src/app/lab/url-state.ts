@@ -109,13 +109,27 @@ export function parseUrl(link: URL): UrlState {
   return { draft, simulated, tabCount, lesson, ...room, problems, notes }
 }
 
+/** Returns the text of each setting. Repeated lists are merged, and other repetitions reported. */
+function readSettingTexts(query: URLSearchParams, problems: ConfigIssue[]): Record<string, string> {
+  const texts = new Map<string, string>()
+  for (const [name, text] of query) {
+    const path = toSettingPath(name)
+    const kind = fieldByPath.get(path)?.kind
+    const earlierText = texts.get(path) ?? text
+    if (NON_SETTING_PARAMETERS.has(name)) continue
+    texts.set(path, earlierText !== text && kind === 'names' ? `${earlierText},${text}` : text)
+    if (earlierText !== text && kind && kind !== 'names' && problems.length < MAX_PROBLEMS)
+      problems.push({
+        field: path,
+        message: 'is given twice; allowed: one value. The last is used',
+      })
+  }
+  return Object.fromEntries(texts)
+}
+
 /** Returns the settings of a query as a valid draft, migrated from the link's version. */
 function readSettings(query: URLSearchParams, problems: ConfigIssue[]) {
-  const texts = Object.fromEntries(
-    [...query]
-      .filter(([name]) => !NON_SETTING_PARAMETERS.has(name))
-      .map(([name, text]) => [toSettingPath(name), text]),
-  )
+  const texts = readSettingTexts(query, problems)
   const version = query.has(VERSION_PARAMETER)
     ? removeTrailingPunctuation(query.get(VERSION_PARAMETER) ?? '')
     : undefined

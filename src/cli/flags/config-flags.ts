@@ -18,7 +18,6 @@ import {
   isCompleteConfig,
   migrateSettings,
   parseChoices,
-  parseJsonText,
   parseRunConfig,
   privacySwitches,
   quoteValue,
@@ -56,6 +55,7 @@ import { readTextFile } from '../system/read-files.ts'
 import { formatFlagDefault, formatFlagHelp, getHelpGroup } from './flag-help.ts'
 import { acceptOneOf, suggestNames } from './flag-values.ts'
 import { readNamedFiles } from './named-files.ts'
+import { parseSettingsJson } from './repeated-keys.ts'
 
 /**
  * Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha,
@@ -281,12 +281,15 @@ const MAX_CONFIG_BYTES = 2_000_000
  */
 async function readConfigFile(file: string): Promise<SettingsFile> {
   try {
-    const settings = migrateSettings(parseJsonText(await readTextFile(file, MAX_CONFIG_BYTES)), {
-      parseValues(values) {
-        printAmbiguousNumbers(values, (path) => `${file}: ${path}`)
-        return parseChoices(parseNumbersInSettings(values))
+    const settings = migrateSettings(
+      parseSettingsJson(await readTextFile(file, MAX_CONFIG_BYTES)),
+      {
+        parseValues(values) {
+          printAmbiguousNumbers(values, (path) => `${file}: ${path}`)
+          return parseChoices(parseNumbersInSettings(values))
+        },
       },
-    })
+    )
     // The file is checked without the flags, so that its mistakes are reported as its own.
     resolveSettingsFile(settings)
     return settings

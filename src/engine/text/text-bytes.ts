@@ -181,9 +181,13 @@ const DECIMAL_COMMA_PATTERN = /:\s*(-?\d+),(\d+)\s*[,}\n]/
 const COMMENT_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
 const TRAILING_COMMA_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
 
+/** Removes comments and trailing commas from JSON. */
+export const toStrictJson = (text: string): string =>
+  text.replace(COMMENT_PATTERN, '$1').replace(TRAILING_COMMA_PATTERN, '$1')
+
 /** Parses JSON that people may have edited. @throws TextError that names the wrong line */
 export function parseJsonText(text: string): unknown {
-  const strictJson = text.replace(COMMENT_PATTERN, '$1').replace(TRAILING_COMMA_PATTERN, '$1')
+  const strictJson = toStrictJson(text)
   try {
     return JSON.parse(strictJson)
   } catch (error) {

@@ -5,7 +5,7 @@
  * axes.alpha`, and every error names one. A *draft* is a set of settings as text.
  */
 
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, Scalar } from 'yaml'
+import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, Scalar, YAMLSeq } from 'yaml'
 import {
   CONFIG_VERSION,
   ConfigError,
@@ -145,8 +145,27 @@ class SweepReader {
       version: this.version,
       notes: this.notes,
     }
+    this.refuseTunedAxes(sweep)
     if (this.issues.length > 0) throw new ConfigError(this.issues)
     return sweep
+  }
+
+  /** A tuned value would replace that of the axis, so all rows would be the same run. */
+  private refuseTunedAxes({ axes, tune }: Pick<SweepFile, 'axes' | 'tune'>): void {
+    const listPaths = ({ options }: Axis) =>
+      new Set(options.flatMap(({ draft }) => Object.keys(draft)))
+    const axisByPath = new Map(
+      axes.flatMap((axis) => [...listPaths(axis)].map((path) => [path, axis])),
+    )
+    for (const tunedAxis of tune)
+      for (const path of listPaths(tunedAxis)) {
+        const axis = axisByPath.get(path)
+        if (axis)
+          this.addIssue(
+            tunedAxis.place,
+            `${path} is also in ${axis.place}; allowed: either in axes, to compare its values, or in tune, to choose the best`,
+          )
+      }
   }
 
   /** Takes the file of a PyTorch model and its normalization out of the settings of `base`. */
@@ -407,8 +426,8 @@ class SweepReader {
         this.addIssue(where, `got ${node ? this.quoteNode(node) : 'nothing'}; expected ${expected}`)
       return []
     }
-    const names = new Set<string>()
     const pairs: { name: string; place: string; value: Node | null }[] = []
+    const pairByName = new Map<string, (typeof pairs)[number]>()
     for (const { key, value } of node.items) {
       const previousPair = pairs.at(-1)
       if (value === null && previousPair && this.areJoined(previousPair.value, key)) {
@@ -423,10 +442,15 @@ class SweepReader {
       const name = toName(writtenName)
       const place = `${this.locate(start)} ${prefix}${truncateText(writtenName)}`
       const advice = adviseYamlSyntax(name, isFieldOrSection)
+      const pair = { name, place, value: this.resolveAlias(value as Node | null) }
+      const earlierPair = pairByName.get(name)
       if (advice) this.addIssue(this.locate(start), advice)
-      else if (names.has(name)) this.addIssue(place, 'stands here twice; expected each name once')
-      names.add(name)
-      if (!advice) pairs.push({ name, place, value: this.resolveAlias(value as Node | null) })
+      else if (!earlierPair) {
+        pairByName.set(name, pair)
+        pairs.push(pair)
+      } else if (isSeq(earlierPair.value) && isSeq(pair.value))
+        earlierPair.value = joinLists(earlierPair.value, pair.value)
+      else this.addIssue(place, 'stands here twice; expected each name once')
     }
     return pairs
   }
@@ -461,3 +485,7 @@ class SweepReader {
     if (this.issues.length === MAX_ISSUES) throw new ConfigError(this.issues)
   }
 }
+
+/** Returns a new list, because an alias may refer to the first one too. */
+const joinLists = (first: YAMLSeq, second: YAMLSeq): YAMLSeq =>
+  Object.assign(new YAMLSeq(), { range: first.range, items: [...first.items, ...second.items] })

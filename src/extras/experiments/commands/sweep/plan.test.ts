@@ -238,6 +238,15 @@ describe('a sweep', () => {
       /sweep.yaml:2:1: is no YAML: this line begins with a tab, and only spaces may stand there$/,
     ],
     ['base: [1]', /base: got \[1\]; expected fields of a run/],
+    [
+      'axes: { learningRate: [0.1, 0.2] }\ntune: { learningRate: [0.01, 0.02] }',
+      /sweep.yaml:2:9 tune.learningRate: learningRate is also in .*1:9 axes.learningRate; allowed: either/,
+    ],
+    [
+      'axes: { algorithm: [{ id: d-sum, beta: 0.5 }, gt-dsum] }\ntune: { beta: [0.8, 0.9] }',
+      /tune.beta: algorithm.beta is also in .* axes.algorithm;/,
+    ],
+    ['axes: { seed: [1, 2], seed: [2, 3] }', /axes.seed: got 2 twice/],
     ['base: { alpha: 1, alpha: 2 }', /sweep.yaml:1:19 base.alpha: stands here twice/],
     [
       'axes: { learningRate: [0,005, 0,01] }',
