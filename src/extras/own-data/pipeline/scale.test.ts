@@ -48,6 +48,19 @@ it('puts what is transparent on white, and weighs colors for gray', () => {
   ]).toEqual([255, 255, 255, 255, 150])
 })
 
+it.each([
+  { ink: [255, 255, 255, 255], expected: [255, 0] },
+  { ink: [245, 245, 245, 128], expected: [123, 0] },
+  { ink: [0, 0, 0, 255], expected: [0, 255] },
+  { ink: [180, 180, 180, 255], expected: [180, 255] },
+])('keeps a line of the color $ink visible on a transparent background', ({ ink, expected }) => {
+  const data = Uint8Array.from([ink, [0, 0, 0, 0], ink, [0, 0, 0, 0]].flat())
+  expect([...cropAndScaleImage({ width: 2, height: 2, data }, [2, 2, 1])]).toEqual([
+    ...expected,
+    ...expected,
+  ])
+})
+
 it('says how much is cropped', () => {
   expect(describeCropping([noise(20, 19)])).toEqual([])
   expect(describeCropping([noise(3, 9), noise(2, 2)])).toEqual([

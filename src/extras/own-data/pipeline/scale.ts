@@ -15,7 +15,7 @@ export interface Pixels {
 
 /**
  * Crops the central square and scales it: down by the mean over each pixel's area, and up by
- * bicubic interpolation. Transparent pixels become white.
+ * bicubic interpolation. Transparent pixels become white, or black if the image would then vanish.
  */
 export function cropAndScaleImage(pixels: Pixels, [side, , channels]: ImageShape): Uint8Array {
   const reducedSide = Math.min(side, pixels.width, pixels.height)
@@ -37,7 +37,32 @@ export function cropAndScaleImage(pixels: Pixels, [side, , channels]: ImageShape
   )
 }
 
-function downscaleByArea({ width, height, data }: Pixels, side: number): Float64Array {
+/** An image whose colors all differ less than this from its background is as good as empty. */
+const MIN_VISIBLE_CONTRAST = 32
+
+/**
+ * Returns the gray value behind the central square: white, unless the image shows only on black, as
+ * white lines on a transparent background do.
+ */
+function chooseBackground({ width, height, data }: Pixels): 0 | 255 {
+  if (data.length !== 4 * width * height) return 255
+  const side = Math.min(width, height)
+  const [left, top] = [(width - side) >> 1, (height - side) >> 1]
+  let showsOnBlack = false
+  for (let y = top; y < top + side; y++)
+    for (let x = left; x < left + side; x++) {
+      const offset = 4 * (y * width + x)
+      const opacity = data[offset + 3] / 255
+      const darkestColor = Math.min(data[offset], data[offset + 1], data[offset + 2])
+      if (opacity * (255 - darkestColor) >= MIN_VISIBLE_CONTRAST) return 255
+      showsOnBlack ||= opacity * darkestColor >= MIN_VISIBLE_CONTRAST
+    }
+  return showsOnBlack ? 0 : 255
+}
+
+function downscaleByArea(pixels: Pixels, side: number): Float64Array {
+  const { width, height, data } = pixels
+  const background = chooseBackground(pixels)
   const sourceSide = Math.min(width, height)
   const bytesPerPixel = data.length / (width * height)
   const [left, top] = [(width - sourceSide) >> 1, (height - sourceSide) >> 1]
@@ -63,9 +88,9 @@ function downscaleByArea({ width, height, data }: Pixels, side: number): Float64
     ) {
       const opacity = bytesPerPixel === 4 ? data[sourceOffset + 3] : 255
       for (let color = 0, targetOffset = 3 * targetIndices[x]; color < 3; color++, targetOffset++) {
-        // Blends the color with white. The value is 255 times too large, which the final division
+        // Blends the color with the background. The value is 255 times too large, which the final division
         // undoes.
-        const value = opacity * data[sourceOffset + color] + (255 - opacity) * 255
+        const value = opacity * data[sourceOffset + color] + (255 - opacity) * background
         rowSums[targetOffset] += overlaps[x] * value
         rowSums[targetOffset + 3] += (side - overlaps[x]) * value
       }
