@@ -159,6 +159,7 @@ async function loadTestSet(
   const userFiles = await openFolderDataset(
     { dataset, owners, partition },
     { parentModel: trainedModel },
+    { minClasses: 1 },
   )
   if (userFiles) {
     if (testImages)
@@ -169,11 +170,12 @@ async function loadTestSet(
     const baseConfig = parseRunConfig({
       ...backboneSettings,
       dataset: 'own',
-      classNames: userFiles.derivedSettings.classNames,
+      classNames: trainedModel.classNames,
       ...(!needsBackbone && toOwnImageSettings(trainedModel)),
     })
-    const config = { ...baseConfig, ...provenance.split }
-    const testClassNames = checkClassNames(config.classNames)
+    const testClassNames = checkClassNames(userFiles.derivedSettings.classNames as string[])
+    // The folder's classes are set after parsing, because the settings of a run need two.
+    const config = { ...baseConfig, ...provenance.split, classNames: [...testClassNames] }
     const { test: testSet, trainedCount: excludedCount } = selectTestExamples(
       await userFiles.source.load(config),
       provenance,

@@ -2,13 +2,17 @@
  * The command `lab predict`, which applies a trained model to images or to the rows of tables.
  */
 
+import { stat } from 'node:fs/promises'
+import path from 'node:path'
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
 import {
+  compareNames,
   getInputShape,
   getModelModality,
   type ImageShape,
+  LabError,
   selectExamples,
 } from '../../../engine/index.ts'
 import { describeLeftOutFiles, describeTruncatedFiles } from '../images/image-folder.ts'
@@ -17,6 +21,8 @@ import { describeCropping } from '../pipeline/scale.ts'
 import { isTableModel } from '../tables/findings.ts'
 import type { TableFlagValues } from '../tables/table-flags.ts'
 import { embedImageFiles } from './images/embedding.ts'
+import { separateImages } from './images/folder.ts'
+import { listFiles } from './images/list-files.ts'
 import { decodeImageFiles } from './images/read-images.ts'
 import { addReadingFlags, refuseTableFlags } from './tables/choice.ts'
 import { printRowPredictions } from './tables/predict-rows.ts'
@@ -33,7 +39,7 @@ export function createPredictCommand(): Command {
     .argument('<file>', 'model.safetensors')
     .argument(
       '<images...>',
-      'images in any common format; for the model of a table, CSV or Excel files',
+      'images in any common format; for the model of a table, CSV or Excel files; or folders of either',
     )
     .option(
       '--json',
@@ -48,7 +54,10 @@ export function createPredictCommand(): Command {
           describeTopClasses(classNames, probabilities),
         )
       refuseTableFlags(flags, 'allowed only with the model of a table')
-      const { files, images } = await readUsableImages(paths, getInputShape(trainedModel))
+      const { files, images } = await readUsableImages(
+        await expandImageFolders(paths),
+        getInputShape(trainedModel),
+      )
       if (files.length === 0) return
       const probabilities = await classify(
         trainedModel,
@@ -56,7 +65,7 @@ export function createPredictCommand(): Command {
         loadBackbone,
       )
       const pathColumnWidth = Math.max(...files.map(({ length }) => length))
-      for (const [i, path] of files.entries()) {
+      for (const [i, imageFile] of files.entries()) {
         const imageProbabilities = probabilities.subarray(
           i * classNames.length,
           (i + 1) * classNames.length,
@@ -66,12 +75,43 @@ export function createPredictCommand(): Command {
           classNames.map((className, label) => [className, imageProbabilities[label]]),
         )
         const line = flags.json
-          ? JSON.stringify({ file: path, class: name, probabilities: probabilityByClass })
-          : `${path.padEnd(pathColumnWidth)}  ${text}`
+          ? JSON.stringify({ file: imageFile, class: name, probabilities: probabilityByClass })
+          : `${imageFile.padEnd(pathColumnWidth)}  ${text}`
         process.stdout.write(`${line}\n`)
       }
     },
   )
+}
+
+/**
+ * Replaces each folder by the images in it and in its subfolders, sorted by name.
+ * @throws LabError `dataset` if a folder has none
+ */
+async function expandImageFolders(paths: readonly string[]): Promise<string[]> {
+  const filesByPath: string[][] = []
+  for (const location of paths) {
+    const entry = await stat(location).catch(() => null)
+    filesByPath.push(entry?.isDirectory() ? await listImagesInFolder(location) : [location])
+  }
+  return filesByPath.flat()
+}
+
+async function listImagesInFolder(folder: string): Promise<string[]> {
+  const { files } = await listFiles(folder).catch(({ message }: Error) => {
+    throw new LabError('dataset', `${folder} cannot be read (${message})`)
+  })
+  const { images, others } = await separateImages(folder, files)
+  if (images.length === 0)
+    throw new LabError(
+      'dataset',
+      `the folder ${folder} has no images; expected images, or folders of them`,
+    )
+  const toPath = (file: string) => path.join(folder, file)
+  for (const line of describeLeftOutFiles(
+    others.map((file) => ({ file: toPath(file), reason: 'no image' })),
+  ))
+    process.stderr.write(`${line}\n`)
+  return images.sort(compareNames).map(toPath)
 }
 
 /** Reads images for a model. Files that cannot be read are left out and reported to the user. */

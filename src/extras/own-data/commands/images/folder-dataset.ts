@@ -85,6 +85,7 @@ const missingFolderError = new ConfigError([
 export async function openFolderDataset(
   flags: Record<string, unknown>,
   runStart: RunStart = {},
+  { minClasses }: { minClasses: 1 | 2 } = { minClasses: 2 },
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (typeof dataset !== 'string' || !dataset.startsWith(FOLDER_PREFIX)) {
@@ -105,6 +106,7 @@ export async function openFolderDataset(
       ownersFlag: flags.owners as string | undefined,
       isPartitionedByOwner: givenSettings.partition === 'owners',
       hasOwnIndices: usesIndexPartition,
+      minClasses,
     },
     classOrder,
   )

@@ -42,7 +42,9 @@ const MAX_TABLE_BYTES = 100_000_000
 /** Files with these names count as images until they are read. */
 const IMAGE_NAME_PATTERN = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
 
-interface OwnerOptions {
+interface ListingOptions {
+  /** A model needs two classes to learn, but can be tested on one. */
+  minClasses: 1 | 2
   /**
    * the value of --owners: the path of a table of owners, or the name of a column in packed files
    */
@@ -65,7 +67,7 @@ interface OwnerOptions {
  */
 export async function listImageFolder(
   folder: string,
-  { ownersFlag, isPartitionedByOwner, hasOwnIndices }: OwnerOptions,
+  { ownersFlag, isPartitionedByOwner, hasOwnIndices, minClasses }: ListingOptions,
   classOrder: ClassOrder,
 ): Promise<ImageListing> {
   const throwUnreadable = (error: Error) => {
@@ -90,7 +92,7 @@ export async function listImageFolder(
       ...(await listPackedImages(
         folder,
         files,
-        { ownersColumn: ownersFlag, areFilesOwners: isPartitionedByOwner },
+        { ownersColumn: ownersFlag, areFilesOwners: isPartitionedByOwner, minClasses },
         classOrder,
       )),
       leftOut,
@@ -137,7 +139,7 @@ export async function listImageFolder(
   const { base: baseFolder, hasFolders, unclassifiedPositions, labelFiles = [] } = foundClasses
   const classes = sortClasses(folder, foundClasses.classes, classOrder)
   const classNames = classes.map(({ name }) => name)
-  checkClasses(folder, classNames, imagePaths)
+  checkClasses(folder, classNames, imagePaths, minClasses)
 
   const toRelativePath = (file: string) =>
     baseFolder === '' ? file : file.slice(baseFolder.length + 1)
@@ -286,7 +288,7 @@ function exitOnInterrupt(): void {
  * Separates images from other files. A file without an image's name is opened, because it may still
  * be one.
  */
-async function separateImages(
+export async function separateImages(
   folder: string,
   files: string[],
 ): Promise<{ images: string[]; others: string[] }> {
@@ -297,13 +299,18 @@ async function separateImages(
 }
 
 /** @throws LabError `dataset` if no model can learn these classes */
-function checkClasses(folder: string, names: readonly string[], images: readonly string[]): void {
+function checkClasses(
+  folder: string,
+  names: readonly string[],
+  images: readonly string[],
+  minClasses: number,
+): void {
   const createError = (problem: string) => new LabError('dataset', `${folder} ${problem}`)
   if (names.length === 0)
     throw createError(
       `has no ${images.length > 0 ? 'subfolders with images' : 'images'}; ${EXPECTED_INPUT}${images.length > 0 ? `. Or ${CLASSES_ADVICE}` : ''}`,
     )
-  if (names.length === 1)
+  if (names.length < minClasses)
     throw createError(
       `has images of one class only, ${names[0]}; a model needs two to tell apart. If there are several, ${CLASSES_ADVICE}`,
     )

@@ -55,6 +55,8 @@ const findSplitInPath = (file: string): string | undefined =>
 type Part = PackedImages & { file: string }
 
 export interface PackedOptions {
+  /** 2 by default, which training needs */
+  minClasses?: number
   /** the column or array that names the owners */
   ownersColumn?: string
   /** whether each file belongs to one owner, unless its content names the owners */
@@ -73,6 +75,7 @@ export async function readPackedImages(
   packedFiles: readonly PackedFile[],
   options: PackedOptions,
 ) {
+  const { minClasses = 2 } = options
   const { parts, notes } = await readParts(folder, packedFiles, options)
   const usedLabels = new Set(
     parts.flatMap(({ labels }) => labels).filter((label) => label !== null),
@@ -83,10 +86,10 @@ export async function readPackedImages(
       ...[...usedLabels].sort(compareNames),
     ]),
   ].filter((name) => usedLabels.has(name))
-  if (usedClassNames.length < 2 || usedClassNames.length > MAX_CLASSES)
+  if (usedClassNames.length < minClasses || usedClassNames.length > MAX_CLASSES)
     throw new LabError(
       'dataset',
-      `${folder} has ${usedClassNames.length} classes (${formatNameList(usedClassNames) || 'no labeled images'}); allowed: 2 to ${MAX_CLASSES}`,
+      `${folder} has ${usedClassNames.length} classes (${formatNameList(usedClassNames) || 'no labeled images'}); allowed: ${minClasses} to ${MAX_CLASSES}`,
     )
   const overlongName = usedClassNames.find(({ length }) => length > MAX_CLASS_NAME_LENGTH)
   if (overlongName)
