@@ -139,6 +139,8 @@ export {
   isRegressionLayout,
   MAX_COLUMNS,
   MAX_FEATURES,
+  type Notation,
+  notationSchema,
   parseTableLayout,
   shouldCrossValidate,
   steppedTargetValues,

@@ -15,6 +15,18 @@ export const MAX_FEATURES = 8_000
 
 const nameSchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
+/** How the cells of a column were written, where a single cell leaves that open. */
+export const notationSchema = z
+  .object({
+    decimalComma: z.boolean(),
+    dayFirst: z.boolean(),
+    /** Whether plain numbers beside percentages are fractions, so that 0.62 is 62%. */
+    hasFractions: z.boolean(),
+  })
+  .partial()
+
+export type Notation = z.output<typeof notationSchema>
+
 const numericColumnSchema = z.object({
   name: nameSchema,
   kind: z.enum(['number', 'date']),
@@ -24,8 +36,9 @@ const numericColumnSchema = z.object({
    * Whether cells are missing. If so, the column gets a missing-value indicator as second feature.
    */
   hasGaps: z.boolean(),
-  /** The unit that the cells name, such as kg. */
+  /** The unit that the cells name, such as kg, % or $. */
   unit: nameSchema.optional(),
+  notation: notationSchema.optional(),
 })
 
 const categoricalColumnSchema = z
@@ -46,6 +59,7 @@ const layoutSchema = z
     rows: z.int().min(1),
     label: columnSchema,
     columns: z.array(columnSchema).min(1).max(MAX_COLUMNS),
+    missing: z.array(nameSchema).optional(),
     noise: z.object({ rho: z.number().positive(), isPublic: z.boolean() }).optional(),
   })
   .refine((layout) => countTableFeatures(layout) <= MAX_FEATURES)
@@ -58,6 +72,8 @@ export type TableLayout = {
   rows: number
   label: ColumnLayout
   columns: ColumnLayout[]
+  /** The codes that the owners have declared for a missing value, such as -999. */
+  missing?: string[]
   /** The privacy cost of the statistics, as in `PrivacyBudget`. Absent if they are exact. */
   noise?: { rho: number; isPublic: boolean }
 }

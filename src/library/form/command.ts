@@ -244,7 +244,7 @@ function findTableFlags(
 ): Draft | null {
   const layout = parseTableLayout(table)
   if (!layout) return null
-  const { label, columns } = layout
+  const { label, columns, missing } = layout
   const data = {
     modality: 'tabular',
     layout,
@@ -269,6 +269,7 @@ function findTableFlags(
     label: label.name,
     predict: label.kind === 'category' ? 'class' : 'number',
     columns: joinNames(columns.map(({ name }) => name)),
+    ...(missing && { missing: joinNames(missing) }),
     ...(numericCategoryColumns.length > 0 && {
       types: joinNames(numericCategoryColumns.map(({ name }) => `${name}=category`)),
     }),

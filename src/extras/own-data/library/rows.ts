@@ -122,6 +122,7 @@ export function buildTableFromRows(
     rows: rows.length,
     columns: [...columnNames].flatMap((name) => columnByName.get(name) ?? []),
     notes,
+    missing: cellOptions.missing,
     isLegacy: cellOptions.isLegacy,
   }
 }

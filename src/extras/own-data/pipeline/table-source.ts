@@ -69,12 +69,9 @@ export function createTableSource(
     members: participatingTables,
     layout: agreedLayout,
   } = agreeOnLayoutLocally(allTables, columnChoice)
-  const {
-    areOwned = allTables.length > 1,
-    getRowOwners,
-    layout = agreedLayout,
-    optionNames,
-  } = options
+  const { areOwned = allTables.length > 1, getRowOwners, optionNames } = options
+  const { missing } = agreedLayout
+  const layout = { ...(options.layout ?? agreedLayout), ...(missing && { missing }) }
   const tables = participatingTables.map((table) => selectLabeledRows(table, layout.label))
   const smallTableNames = tables.filter(({ rows }) => rows < MIN_EXAMPLES).map(({ name }) => name)
   if (smallTableNames.length > 0)

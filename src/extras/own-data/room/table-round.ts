@@ -13,6 +13,8 @@ import { recoverSumsFromLimbs, splitSumsIntoLimbs } from '../tables/sums.ts'
  * the layout are in the room's shared state, which must fit into one message.
  */
 export const MAX_JSON_CHARACTERS = 160_000
+/** The notations of its columns make an outline up to twice as long as the table's schema. */
+const MAX_GATHERED_CHARACTERS = 2 * MAX_JSON_CHARACTERS
 export const TOO_LONG_MESSAGE = `The names of the columns and categories in this room are too long; allowed: ${MAX_JSON_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
 
 /** Two limbs hold an integer of 32 bits. */
@@ -77,7 +79,7 @@ export class TableRound {
     const lengths = await this.addIntegers(
       this.members.map((_, rank) => (rank === this.rank ? json.length : 0)),
     )
-    if (sum(lengths.map(Math.abs)) > MAX_JSON_CHARACTERS) throw new RunRefused(TOO_LONG_MESSAGE)
+    if (sum(lengths.map(Math.abs)) > MAX_GATHERED_CHARACTERS) throw new RunRefused(TOO_LONG_MESSAGE)
     const codes = await this.addIntegers(
       lengths.flatMap((length, rank) =>
         Array.from({ length }, (_, i) => (rank === this.rank ? json.charCodeAt(i) || 0 : 0)),

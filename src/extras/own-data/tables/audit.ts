@@ -76,6 +76,8 @@ export function auditMissingColumns(
   )
 }
 
+const isFraction = (value: number) => value !== 0 && Math.abs(value) < 1
+
 /**
  * Returns warnings about the cells of new rows that are missing, clipped or unknown to the model.
  */
@@ -85,8 +87,22 @@ export function auditNewRows(table: Table, { columns }: TableLayout): string[] {
   const clipDeviations = dequantizeFeature(255)
   const notes = columns.flatMap((column) => {
     const { name } = column
-    if (!findColumn(name) || column.kind === 'category') return []
-    const clippedValue = readColumnNumbers(findColumn(name), table.rows, column.unit).find(
+    const newColumn = findColumn(name)
+    if (!newColumn || column.kind === 'category') return []
+    const values = readColumnNumbers(newColumn, table.rows, column.unit)
+    const unit = 'unit' in newColumn ? newColumn.unit : undefined
+    const typicalSize = Math.abs(column.mean) + column.deviation
+    if (
+      unit === '%' &&
+      !column.unit &&
+      typicalSize <= 1 &&
+      values.some((value) => Math.abs(value) > 1)
+    )
+      return `${name} has percentages, but the model seems to have learned from fractions. Write 0.5 for 50%.`
+    const mayBeFractions = values.some(isFraction) && !values.some((value) => Math.abs(value) > 1)
+    if (!unit && column.unit === '%' && typicalSize > 1 && mayBeFractions)
+      return `${name} has plain numbers, which count as percentages, as in training. If 0.5 means a half, write 50%.`
+    const clippedValue = values.find(
       (value) => Math.abs(value - column.mean) > clipDeviations * column.deviation,
     )
     return clippedValue === undefined
@@ -288,7 +304,7 @@ const SYNONYM_PATTERNS = [
 
 /**
  * Returns warnings about categories that may be two spellings of one, within a table or across
- * tables.
+ * tables, and about percentages that only some tables mark as such.
  */
 export function auditSpellings(
   tables: readonly NamedOutline[],
@@ -296,7 +312,8 @@ export function auditSpellings(
 ): string[] {
   const columnFinders = tables.map(({ outline }) => createNameLookup(outline.columns))
   return [label, ...columns].flatMap((column) => {
-    if (column.kind !== 'category') return []
+    if (column.kind !== 'category')
+      return column.unit === '%' ? auditPercentSigns(column.name, tables) : []
     const categoryByKey = new Map<string, string>()
     const similarPairs = column.categories.flatMap((name) => {
       // The plain name has no accents, no punctuation between letters, and no final period.
@@ -339,4 +356,17 @@ export function auditSpellings(
         ]
       : []
   })
+}
+
+/** Compares only units, which are public, so it cannot know whether plain numbers are fractions. */
+function auditPercentSigns(columnName: string, tables: readonly NamedOutline[]): string[] {
+  const ownersWithoutSign = tables.flatMap(({ name, outline }) => {
+    const column = createNameLookup(outline.columns)(columnName)
+    return column && !column.unit ? [name] : []
+  })
+  return ownersWithoutSign.length > 0
+    ? [
+        `${columnName} has percentages, but plain numbers in the table of ${formatNameList(ownersWithoutSign)}, where 0.5 counts as 0.5%. If these are fractions, spell them as percentages.`,
+      ]
+    : []
 }

@@ -5,15 +5,12 @@
  */
 
 import {
-  asSentence,
   buildTrainedModel,
-  type ColumnLayout,
   computeMean,
   countColumnFeatures,
   countTableFeatures,
   isRegressionLayout,
   randomStream,
-  readNumberInRange,
   shuffle,
   steppedTargetValues,
   sum,
@@ -23,7 +20,7 @@ import {
 import { classify } from '../inference/classify.ts'
 import { encodeFeatures } from './encode.ts'
 import { readLabelColumn } from './sums.ts'
-import { type Column, selectTableRows, type Table } from './table.ts'
+import { selectTableRows, type Table } from './table.ts'
 
 export type TableModel = TrainedModel & { layout: TableLayout }
 
@@ -193,31 +190,4 @@ export function roundPrediction(value: number, { label }: TableLayout): number {
   // `toFixed` accepts 0 to 100 decimals.
   const decimals = Math.max(0, Math.min(100, 1 - Number(exponent)))
   return Number(value.toFixed(decimals))
-}
-
-const DAY_MS = 86_400_000
-
-/**
- * Parses the fields of a form into a table of one row, and returns an error message for each
- * invalid field. An empty field is a missing cell.
- * @param cells the text of each field, by column name. Dates look like 2024-02-01
- */
-export function parseFormRow(
-  { columns }: TableLayout,
-  cells: ReadonlyMap<string, string>,
-): { row: Table; problems: Map<string, string> } {
-  const problems = new Map<string, string>()
-  const parseField = ({ name, kind }: ColumnLayout): Column => {
-    const text = cells.get(name)?.trim() ?? ''
-    if (text === '') return { name, kind: 'text' }
-    if (kind === 'category') return { name, kind, categories: [text], codes: Int32Array.of(0) }
-    if (kind === 'date') return { name, kind, values: Float64Array.of(Date.parse(text) / DAY_MS) }
-    const { value, message } = readNumberInRange(text, {})
-    if (value === null) problems.set(name, asSentence(String(message)))
-    return { name, kind, values: Float64Array.of(value ?? Number.NaN) }
-  }
-  return {
-    row: { name: 'The form', rows: 1, columns: columns.map(parseField), notes: [] },
-    problems,
-  }
 }

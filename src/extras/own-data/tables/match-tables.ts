@@ -16,9 +16,11 @@ import {
   MAX_CLASSES,
   MAX_COLUMNS,
   MAX_FEATURES,
+  notationSchema,
   sum,
   type TableLayout,
 } from '../../../engine/index.ts'
+import { mergeNotations } from './notation.ts'
 import {
   isNamedAsId,
   MAX_GUESSED_CLASSES,
@@ -46,7 +48,12 @@ export const columnChoiceSchema = z.object({
 export type ColumnChoice = z.output<typeof columnChoiceSchema>
 
 const selectedColumnSchema = z.union([
-  z.object({ name: nameSchema, kind: z.enum(['number', 'date']), unit: nameSchema.optional() }),
+  z.object({
+    name: nameSchema,
+    kind: z.enum(['number', 'date']),
+    unit: nameSchema.optional(),
+    notation: notationSchema.optional(),
+  }),
   z.object({
     name: nameSchema,
     kind: z.literal('category'),
@@ -59,6 +66,8 @@ export const columnSelectionSchema = z.object({
   version: z.literal(2).optional(),
   label: selectedColumnSchema,
   columns: z.array(selectedColumnSchema).max(MAX_COLUMNS),
+  /** the missing codes of all owners */
+  missing: z.array(nameSchema).optional(),
 })
 
 export type SelectedColumn = z.output<typeof selectedColumnSchema>
@@ -174,6 +183,7 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
           leftOut,
           Math.max(...eligibleTables.map(({ rows }) => rows)),
         )
+  const missingCodes = [...new Set(eligibleTables.flatMap(({ missing = [] }) => missing))].sort()
   return {
     members: memberIndices,
     usedColumns,
@@ -190,6 +200,7 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
             ...(eligibleTables.every(({ version }) => version) && { version: 2 }),
             label,
             columns: usedColumns,
+            ...(missingCodes.length > 0 && { missing: missingCodes }),
           },
   }
 }
@@ -273,28 +284,33 @@ function selectColumn(
   if (!isKept && columns.some(({ isId }) => isId)) return leaveOut('id', 'seems to number the rows')
   if (!isNumeric)
     return { name, kind: 'category', categories: mergeCategories(listCategories(versions)) }
-  const columnOrProblem = areAllOfKind('date')
-    ? { name, kind: 'date' as const }
-    : mergeNumericColumn(name, versions)
+  const columnOrProblem = mergeNumericColumn(
+    name,
+    areAllOfKind('date') ? 'date' : 'number',
+    versions,
+  )
   return typeof columnOrProblem === 'string'
     ? leaveOut('differs', columnOrProblem)
     : columnOrProblem
 }
 
 /**
- * Returns a numeric column in the first unit that a table names, or why the units are incompatible.
+ * Returns a column of numbers or dates, in the first unit that a table names, or why the units are
+ * incompatible.
  */
 function mergeNumericColumn(
   name: string,
+  kind: 'number' | 'date',
   versions: readonly ColumnVersion[],
 ): SelectedColumn | string {
   const [unit, ...otherUnits] = versions.flatMap(({ column }) => column?.unit ?? [])
   const incompatibleUnit = otherUnits.find(
     (otherUnit) => findConversionFactor(otherUnit, unit) === null,
   )
+  const notation = mergeNotations(versions.map(({ column }) => column?.notation))
   return incompatibleUnit
     ? `is in ${unit} in one table, and in ${incompatibleUnit} in another`
-    : { name, kind: 'number', ...(unit && { unit }) }
+    : { name, kind, ...(unit && { unit }), ...(notation && { notation }) }
 }
 
 /** Returns the column to predict, or a sentence on why it cannot be. */
@@ -313,7 +329,7 @@ function selectLabelColumn(
   const looksNumeric = areNumbers && (!areClasses || hasManyValues)
   if (isNumber ?? looksNumeric) {
     const columnOrProblem = areNumbers
-      ? mergeNumericColumn(name, versions)
+      ? mergeNumericColumn(name, 'number', versions)
       : describeKinds(versions)
     return typeof columnOrProblem === 'string'
       ? `“${name}” ${columnOrProblem}, so it cannot be predicted as a number.`

@@ -10,6 +10,7 @@ import {
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   MAX_COLUMNS,
+  notationSchema,
 } from '../../../engine/index.ts'
 import { type Column, createNameLookup, type Table, truncateName } from './table.ts'
 
@@ -36,6 +37,8 @@ const outlinedColumnSchema = z.object({
   /** whether it seems to number the rows, or the people in them */
   isId: z.boolean().optional(),
   unit: nameSchema.optional(),
+  /** absent in a schema */
+  notation: notationSchema.optional(),
 })
 
 /** `version` is absent if the table was read by the legacy rules (`Table.isLegacy`). */
@@ -43,6 +46,8 @@ export const outlineSchema = z.object({
   version: z.literal(2).optional(),
   rows: z.int().min(0),
   columns: z.array(outlinedColumnSchema).max(MAX_COLUMNS),
+  /** the codes that the owner has declared for a missing value, whether or not a cell has them */
+  missing: z.array(nameSchema).optional(),
 })
 
 export type Outline = z.output<typeof outlineSchema>
@@ -68,7 +73,14 @@ export const countListedCategories = (columns: readonly { kind: string }[]): num
     ),
   )
 
-function buildOutline({ rows: rowCount, columns, isLegacy }: Table): Outline {
+/** Returns the field of an outline that lists a table's missing codes, if it has any. */
+export function describeMissingCodes({ missing = [], isLegacy }: Table): Pick<Outline, 'missing'> {
+  const codes = missing.map(truncateName).filter((code) => code !== '')
+  return codes.length > 0 && !isLegacy ? { missing: codes } : {}
+}
+
+function buildOutline(table: Table): Outline {
+  const { rows: rowCount, columns, isLegacy } = table
   const maxCategories = countListedCategories(columns)
   const findColumn = createNameLookup(columns)
   return {
@@ -78,6 +90,7 @@ function buildOutline({ rows: rowCount, columns, isLegacy }: Table): Outline {
     columns: columns
       .filter((column) => findColumn(column.name) === column)
       .map((column) => outlineColumn(column, maxCategories, isLegacy)),
+    ...describeMissingCodes(table),
   }
 }
 
@@ -93,10 +106,11 @@ function outlineColumn(column: Column, maxCategories: number, isLegacy = false):
     )
     return categories.length > 0 ? { name, kind: 'category', categories } : { name, kind: 'text' }
   }
-  const { kind, values } = column
+  const { kind, values, notation } = column
   if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > MAX_MAGNITUDE))
     return { name, kind: 'text' }
-  if (kind === 'date') return { name, kind }
+  const outlinedColumn = { name, kind, ...(notation && { notation }) }
+  if (kind === 'date') return outlinedColumn
   const { unit, isTyped: hasDeclaredType } = column
   if (
     !unit &&
@@ -105,7 +119,7 @@ function outlineColumn(column: Column, maxCategories: number, isLegacy = false):
   )
     return { name, kind, isId: true }
   const categories = listIntegerCategories(values)
-  return { name, kind, ...(categories.length > 0 && { categories }), ...(unit && { unit }) }
+  return { ...outlinedColumn, ...(categories.length > 0 && { categories }), ...(unit && { unit }) }
 }
 
 /** Returns the commonest of the categories that have enough rows, sorted by name. */

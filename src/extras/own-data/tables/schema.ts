@@ -1,7 +1,8 @@
 /*
  * The schema of a table is what its tab publishes as soon as the table is added, before anybody has
- * chosen a protection: the names, kinds and units of the columns, and a rounded number of rows. It
- * has the form of an outline (outline.ts) whose lists of categories are empty.
+ * chosen a protection: the names, kinds and units of the columns, the missing codes that the user
+ * has typed, and a rounded number of rows. It has the form of an outline (outline.ts) without
+ * notations, whose lists of categories are empty.
  *
  * The schema counts as public, and no epsilon covers it. So it describes what most cells of a
  * column are like, and a few extreme or rare values do not change it.
@@ -9,6 +10,7 @@
 
 import { roundDownCount, sum } from '../../../engine/index.ts'
 import {
+  describeMissingCodes,
   isNamedAsId,
   MAX_GUESSED_CLASSES,
   MAX_INTEGER_CATEGORIES,
@@ -27,12 +29,14 @@ const MIN_EXCEPTIONS = 3
 /** Returns how many of a column's values may be unlike the others. */
 const countExceptions = (valueCount: number) => Math.max(MIN_EXCEPTIONS, valueCount / 20)
 
-export function getTableSchema({ rows, columns, isLegacy }: Table): Outline {
+export function getTableSchema(table: Table): Outline {
+  const { rows, columns, isLegacy } = table
   const findColumn = createNameLookup(columns)
   return {
     ...(!isLegacy && { version: 2 }),
     rows: roundDownCount(rows),
     columns: columns.filter((column) => findColumn(column.name) === column).map(describeColumn),
+    ...describeMissingCodes(table),
   }
 }
 

@@ -153,6 +153,7 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
             deviation: roundToDigits(deviation, 4),
             hasGaps: hasMissingValues,
             ...(column.unit && { unit: column.unit }),
+            ...(column.notation && { notation: column.notation }),
           }
         : null
     },
@@ -170,6 +171,7 @@ export function buildTableLayout(selection: ColumnSelection, sums: readonly bigi
     rows: rowCount,
     label,
     columns: varyingColumns,
+    ...(selection.missing && { missing: selection.missing }),
   }
 }
 

@@ -4,7 +4,7 @@
  * rows.
  */
 
-import { MAX_CLASS_NAME_LENGTH, toComparableName } from '../../../engine/index.ts'
+import { MAX_CLASS_NAME_LENGTH, type Notation, toComparableName } from '../../../engine/index.ts'
 import { findConversionFactor } from './units.ts'
 
 export const MAX_TABLE_ROWS = 1_000_000
@@ -21,6 +21,13 @@ export interface Table {
   columns: Column[]
   /** sentences for the user on what was guessed or left out when it was read */
   notes: string[]
+  /** the codes that the user has declared for a missing value */
+  missing?: readonly string[]
+  /**
+   * for new rows from a file: the number of each row, from 1 below the header. Empty rows and those
+   * that were left out count too
+   */
+  rowNumbers?: readonly number[]
   /**
    * whether it was read by the rules of layout 1, which all later steps then
    * follow too
@@ -54,6 +61,7 @@ export type Column = { name: string; isTyped?: boolean } & (
       kind: 'number' | 'date'
       values: Float64Array
       unit?: string
+      notation?: Notation
     }
   | /** -1: missing */ {
       kind: 'category'
@@ -66,6 +74,8 @@ export type Column = { name: string; isTyped?: boolean } & (
       kind: 'text'
     }
 )
+
+export type NumberColumn = Extract<Column, { values: Float64Array }>
 
 /**
  * Returns the same text for names of columns or categories that people would consider equal, such
@@ -96,7 +106,7 @@ export function selectTableRows(table: Table, rowIndices: ArrayLike<number>): Ta
       ? { ...column, codes: copyCells(column.codes, new Int32Array(rowIndices.length)) }
       : { ...column, values: copyCells(column.values, new Float64Array(rowIndices.length)) }
   })
-  return { ...table, rows: rowIndices.length, columns }
+  return { ...table, rows: rowIndices.length, columns, rowNumbers: undefined }
 }
 
 /**

@@ -2,6 +2,30 @@
  * Converts between the units of measurement that the cells of a table name, as in "78.5 kg".
  */
 
+/** Matches the symbols that may stand before or after a number: currencies and the percent sign. */
+export const UNIT_SYMBOL_PATTERN =
+  /(?:US|[ACR])?\p{Sc}|%|\b(?:EUR|USD|GBP|CHF|JPY|CAD|AUD|INR|CNY|SEK|NOK|DKK|PLN|CZK|kr|Fr)\b\.?|zł|Kč/u
+
+export const isUnitSymbol = (unit: string): boolean => UNIT_SYMBOL_PATTERN.exec(unit)?.[0] === unit
+
+/** Each text lists the spellings of one currency. Several currencies share a sign. */
+const CURRENCIES = [
+  'usd $ us$',
+  'cad $ c$',
+  'aud $ a$',
+  'eur €',
+  'gbp £',
+  'chf fr',
+  'jpy ¥',
+  'cny ¥',
+  'inr ₹',
+  'sek kr',
+  'nok kr',
+  'dkk kr',
+  'pln zł',
+  'czk kč',
+]
+
 /**
  * Each family lists units that can be converted into each other, with their size in its first unit.
  * Letter case and a plural s are ignored.
@@ -46,6 +70,7 @@ const UNIT_FAMILIES: readonly Record<string, number>[] = [
   { month: 1, year: 12, yr: 12 },
   { m2: 1, sqm: 1, qm: 1, ft2: 0.09290304, sqft: 0.09290304 },
   { kb: 1, mb: 1e3, gb: 1e6, tb: 1e9 },
+  ...CURRENCIES.map((names) => Object.fromEntries(names.split(' ').map((name) => [name, 1]))),
 ]
 
 const normalizeUnit = (unit: string) =>

@@ -23,6 +23,7 @@ import {
   prepareUserDataRun,
   type UserDataSource,
 } from '../../../own-data/pipeline/prepare.ts'
+import { dropNotation } from '../../../own-data/tables/notation.ts'
 import { hasTableLayout1 } from '../../sweep/migrate.ts'
 import { computeRunKey } from '../../sweep/run-key.ts'
 import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
@@ -104,7 +105,9 @@ export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
     computeKey(runConfig) {
       // A noisy layout differs each time that the sweep is planned, so its cost stands for it.
       const noise = parseTableLayout(runConfig.table)?.noise
-      const table = noise ? JSON.stringify([config.table, noise]) : runConfig.table
+      const table = noise
+        ? JSON.stringify([dropNotation(config.table), noise])
+        : dropNotation(runConfig.table)
       return computeRunKey({ ...runConfig, table }, examplesHash)
     },
     partitionFor: async (config) => partitionExamples(await source.load(config), config),

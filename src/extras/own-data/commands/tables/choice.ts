@@ -137,17 +137,21 @@ export function refuseTableFlags(
 }
 
 /**
- * Returns the flag values that repeat the columns of an earlier run, or none if the user has chosen
- * another label.
+ * Returns the flag values that repeat the columns and missing codes of an earlier run, or none if
+ * the user has chosen another label.
  */
 export function layoutToFlagValues(
-  { label, columns }: TableLayout,
+  { label, columns, missing }: TableLayout,
   givenFlags: TableFlagValues,
 ): TableFlagValues {
   if (givenFlags.label !== undefined && toNameKey(givenFlags.label) !== toNameKey(label.name))
     return {}
   const targetFlags = { label: label.name, predict: label.kind === 'category' ? 'class' : 'number' }
-  return { ...targetFlags, columns: joinNames(columns.map(({ name }) => name)) }
+  return {
+    ...targetFlags,
+    columns: joinNames(columns.map(({ name }) => name)),
+    ...(missing && { missing: joinNames(missing) }),
+  }
 }
 
 /** An error message lists at most this many columns. */

@@ -49,7 +49,11 @@ export async function readTables(location: string, options: ReadOptions): Promis
   return tables
 }
 
-async function listTableFiles(location: string): Promise<string[]> {
+/**
+ * Returns the file itself, or the tables in a folder, sorted by name.
+ * @throws LabError `dataset`
+ */
+export async function listTableFiles(location: string): Promise<string[]> {
   const entry = await stat(location).catch(() => null)
   if (!entry) {
     const siblingFiles = (await readdir(path.dirname(location)).catch(() => [])).filter((name) =>

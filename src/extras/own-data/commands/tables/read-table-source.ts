@@ -32,6 +32,8 @@ import { findExampleTable, readTables } from './files.ts'
 export interface TableSourceOptions {
   /** the layout of a trained model, whose weights need exactly these scales and categories */
   layout?: TableLayout
+  /** the layout whose units and notations decide what the cells leave open */
+  notationLayout?: TableLayout
   isLegacy?: boolean
   onProgress?(fraction: number): void
 }
@@ -40,7 +42,7 @@ export interface TableSourceOptions {
 export async function readTableSource(
   location: string,
   typedFlags: TableFlagValues,
-  { layout: fixedLayout, isLegacy, onProgress }: TableSourceOptions = {},
+  { layout: fixedLayout, notationLayout, isLegacy, onProgress }: TableSourceOptions = {},
 ): Promise<TableSource> {
   const example = findExampleTable(location)
   const flags = {
@@ -52,6 +54,7 @@ export async function readTableSource(
   const fileTables = await readTables(location, {
     ...parseReadOptions(flags),
     keep: columnsToKeep,
+    trainedColumns: notationLayout && [notationLayout.label, ...notationLayout.columns],
     isLegacy,
     onProgress,
   })

@@ -20,6 +20,7 @@ import {
   type TableModel,
   type TableScore,
 } from '../../tables/findings.ts'
+import { dropNotation } from '../../tables/notation.ts'
 import { selectLabeledRows } from '../../tables/sums.ts'
 import { selectTableRows, type Table } from '../../tables/table.ts'
 import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
@@ -74,12 +75,17 @@ export async function openTableDataset(
   const earlierLayout = fixedLayout ?? parseTableLayout(String(givenSettings.table ?? ''))
   const inheritedFlags = earlierLayout ? layoutToFlagValues(earlierLayout, explicitFlags) : {}
   const layout = fixedLayout && inheritedFlags.label !== undefined ? fixedLayout : undefined
+  // A checkpoint without notations may be from a release that read all numbers as they are written,
+  // which its layout repeats. A noisy layout withholds its notations, so they are inferred again.
+  const lacksNotation = savedConfig && dropNotation(savedConfig.table) === savedConfig.table
+  const notationLayout = (lacksNotation && savedLayout) || layout
   const progress = createProgressLine('run')
   const source = await readTableSource(
     dataset.slice(TABLE_PREFIX.length),
     { ...inheritedFlags, ...explicitFlags },
     {
       layout,
+      notationLayout: notationLayout?.noise ? undefined : notationLayout,
       isLegacy: earlierLayout ? !earlierLayout.version : hasTableLayout1,
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
@@ -87,7 +93,7 @@ export async function openTableDataset(
   const layoutJson = JSON.stringify(source.layout)
   if (
     savedConfig &&
-    (savedConfig.table !== layoutJson ||
+    (dropNotation(savedConfig.table) !== dropNotation(layoutJson) ||
       (savedConfig.partition === 'owners' && source.ownerCount === 0))
   )
     throw new ConfigError([

@@ -18,6 +18,7 @@ import type { RunRecord } from '../../../experiments/sweep/tuning.ts'
 import { agreeOnLayoutLocally } from '../../pipeline/table-source.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import { exampleTables } from '../../tables/examples.ts'
+import { dropNotation } from '../../tables/notation.ts'
 import { readTable } from '../../tables/read/index.ts'
 import { prepareRunFromFlags } from '../user-data.fixture.ts'
 import { openTableDataset } from './table-dataset.ts'
@@ -259,6 +260,32 @@ it('a sweep does not reuse results that had other owners, and names the line of 
   ).rejects.toThrow(/s\.yaml:3:3 base\.ignore: got "ahs"/)
   expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow(
     'a sweep can have one source',
+  )
+})
+
+it('repeats the missing codes of a run, and resumes one whose layout has no notation', async () => {
+  const rows = Array.from(
+    { length: 60 },
+    (_, i) => `${i % 2 ? `${i}%` : i / 100},${i % 7},${i % 3}`,
+  )
+  const table = file('shares.csv', ['share,days,grade', ...rows])
+  const { config } = await planned(table, { label: 'grade', missing: '-1,6' })
+  expect(parseTableLayout(config.table)?.missing).toEqual(['-1', '6'])
+  expect(buildRepeatCommand({ config }).words).toContain('--missing=-1, 6')
+  const resume = (layout: string) =>
+    openTableDataset({ dataset: `table:${table}` }, {
+      resumedRun: { checkpoint: { config: { ...config, table: layout } } },
+    } as RunStart)
+  expect((await resume(config.table))?.derivedSettings).toEqual({ table: config.table })
+
+  // Release 0.5.0 took 5% for 5, and 0.04 for 0.04.
+  const asWritten = file('as-written.csv', [
+    'share,days,grade',
+    ...rows.map((row) => row.replace('%', '')),
+  ])
+  const earlierLayout = dropNotation((await planned(asWritten, { label: 'grade' })).config.table)
+  expect(dropNotation(String((await resume(earlierLayout))?.derivedSettings.table))).toBe(
+    earlierLayout,
   )
 })
 

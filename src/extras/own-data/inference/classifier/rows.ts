@@ -4,12 +4,8 @@
  */
 
 import { type ColumnLayout, getErrorMessage } from '../../../../engine/index.ts'
-import {
-  formatPrediction,
-  parseFormRow,
-  predictTableRows,
-  type TableModel,
-} from '../../tables/findings.ts'
+import { formatPrediction, predictTableRows, type TableModel } from '../../tables/findings.ts'
+import { parseFormRow } from '../../tables/form-row.ts'
 import { addProbabilityBars, findElement } from './images.ts'
 
 /** Predictions are debounced, so that a screen reader does not speak after every digit. */

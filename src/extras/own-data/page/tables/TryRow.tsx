@@ -13,11 +13,11 @@ import { writeSafetensors } from '../../../../cluster/index.ts'
 import { type ColumnLayout, getErrorMessage } from '../../../../engine/index.ts'
 import {
   formatPrediction,
-  parseFormRow,
   predictTableRows,
   type RowPrediction,
   type TableModel,
 } from '../../tables/findings.ts'
+import { parseFormRow } from '../../tables/form-row.ts'
 import { createNameLookup, type Table } from '../../tables/table.ts'
 import { teachTexts } from '../images/texts.ts'
 import { saveModelPage } from '../save-page.ts'

@@ -82,10 +82,17 @@ export function* measureNoisyLayout(
       'dataset',
       `These columns have ${countTableFeatures({ columns })} categories and numbers; allowed: ${MAX_FEATURES}. Leave some of them out.`,
     )
-  const { version } = selection
+  const { version, missing } = selection
   const hiddenNames = features.map(({ name }) => name).filter((name) => !findMeasured(name))
   return {
-    layout: { ...(version && { version }), rows: sum(sizes), label: labelLayout, columns, noise },
+    layout: {
+      ...(version && { version }),
+      rows: sum(sizes),
+      label: labelLayout,
+      columns,
+      ...(missing && { missing }),
+      noise,
+    },
     minRows: Math.min(...sizes),
     notes: describeOmissions(label, hiddenNames),
   }

@@ -3,7 +3,12 @@
  * rows that a program passes.
  */
 
-import { formatNameList, type TableLayout, truncateText } from '../../../../engine/index.ts'
+import {
+  type ColumnLayout,
+  formatNameList,
+  type TableLayout,
+  truncateText,
+} from '../../../../engine/index.ts'
 import {
   type Column,
   type ColumnType,
@@ -27,6 +32,10 @@ export interface CellOptions {
   keep?: readonly string[]
   /** the column types that the user has declared */
   types?: readonly { name: string; type: ColumnType }[]
+  /** the columns of a trained model, whose units and notations decide what the cells leave open */
+  trainedColumns?: readonly ColumnLayout[]
+  /** whether the rows are new ones for a model, whose answers need the rows' numbers */
+  numbersRows?: boolean
   /** the names by which notes refer to these options */
   optionNames?: OptionNames
   /** whether to read by the rules of layout 1, which stored models and checkpoints need */
@@ -34,38 +43,46 @@ export interface CellOptions {
 }
 
 /**
- * Returns the options for reading new rows for a model. A few rows do not show the types of their
- * columns, so the types come from the model's layout.
+ * Returns the options for reading new rows for a model. A few rows do not show the types and
+ * notations of their columns, so these come from the model's layout, as the missing codes do.
  */
-export function buildCellOptionsForLayout({ version, columns }: TableLayout): CellOptions {
+export function buildCellOptionsForLayout({ version, columns, missing }: TableLayout): CellOptions {
   return {
     isLegacy: !version,
+    numbersRows: true,
+    missing,
     types: columns.map(({ name, kind }) => ({ name, type: kind })),
+    trainedColumns: columns,
     notMissing: columns.flatMap((column) =>
       column.kind === 'category' ? column.categories.filter(isMissingMarker) : [],
     ),
   }
 }
 
-const typeLookupCache = new WeakMap<object, (name: string) => { type: ColumnType } | undefined>()
+const lookupCache = new WeakMap<object, (name: string) => unknown>()
+
+/** Finds a column in a list of the options. Lookups are cached, because there may be 1,000 names. */
+function findByName<Named extends { name: string }>(columns: readonly Named[], name: string) {
+  const findColumn = lookupCache.get(columns) ?? createNameLookup(columns)
+  lookupCache.set(columns, findColumn)
+  return findColumn(name) as Named | undefined
+}
 
 /** Returns the type that the user has declared for a column. */
-export function findDeclaredType(
+export const findDeclaredType = (
   name: string,
   { types = [] }: CellOptions,
-): ColumnType | undefined {
-  const findType = typeLookupCache.get(types) ?? createNameLookup(types)
-  typeLookupCache.set(types, findType)
-  return findType(name)?.type
-}
+): ColumnType | undefined => findByName(types, name)?.type
 
 export function createColumnBuilder(name: string, options: CellOptions): ColumnBuilder {
   const staysCategorical = options.keep?.some(
     (listedName) => toNameKey(listedName) === toNameKey(name),
   )
+  const trained = findByName(options.trainedColumns ?? [], name)
   return new ColumnBuilder(name, {
     staysCategorical,
     type: findDeclaredType(name, options),
+    trained: trained?.kind === 'category' ? undefined : trained,
     isLegacy: options.isLegacy,
   })
 }

@@ -6,9 +6,10 @@
 
 import { readNumber, toAsciiDigits, toComparableName } from '../../../../engine/index.ts'
 import { toNameKey } from '../table.ts'
+import { UNIT_SYMBOL_PATTERN } from '../units.ts'
 
-/** A cell of a file. Only Excel files have typed numbers and dates (`days` since 1970). */
-export type Cell = string | number | { days: number }
+/** A cell of a file. Only Excel files have typed numbers, percentages and dates (`days` since 1970). */
+export type Cell = string | number | { percent: number } | { days: number }
 
 /** A row that is not empty. */
 export interface FileRow {
@@ -49,6 +50,8 @@ export const isDateFormat = (format: number): boolean => format >= CellFormat.da
 export interface ParsedCell {
   format: CellFormat
   value: number
+  /** the currency or percent sign of a number */
+  symbol?: string
 }
 
 const WORD_CELL: ParsedCell = { format: CellFormat.word, value: Number.NaN }
@@ -59,16 +62,20 @@ const MAX_VALUE_LENGTH = 48
 /** @param cell must be trimmed */
 export function parseCell(cell: Cell): ParsedCell {
   if (typeof cell === 'number') return { format: CellFormat.number, value: cell }
-  if (typeof cell !== 'string') return { format: CellFormat.date, value: cell.days }
+  if (typeof cell !== 'string')
+    return 'days' in cell
+      ? { format: CellFormat.date, value: cell.days }
+      : { format: CellFormat.number, value: cell.percent, symbol: '%' }
   if (cell === '') return EMPTY_CELL
   if (cell.length > MAX_VALUE_LENGTH) return WORD_CELL
   const plainResult = parsePlainNumber(cell)
   if (plainResult) return plainResult
   const text = toAsciiDigits(cell)
-  return (
-    (/\d/.test(text) && (parseDate(text) ?? parseTimeOfDay(text) ?? parseFormattedNumber(text))) ||
-    WORD_CELL
-  )
+  if (!/\d/.test(text)) return WORD_CELL
+  const dateOrTime = parseDate(text) ?? parseTimeOfDay(text)
+  if (dateOrTime) return dateOrTime
+  const number = parseFormattedNumber(text)
+  return number ? { ...number, symbol: UNIT_SYMBOL_PATTERN.exec(text)?.[0] } : WORD_CELL
 }
 
 const PLAIN_NUMBER_PATTERN = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/i
@@ -89,10 +96,8 @@ function parsePlainNumber(text: string): ParsedCell | null {
   return { format: text.includes('.') ? CellFormat.decimalPoint : CellFormat.number, value }
 }
 
-const CURRENCY_OR_PERCENT_PATTERN =
-  /(?:US|[ACR])?\p{Sc}|%|\b(?:EUR|USD|GBP|CHF|JPY|CAD|AUD|INR|CNY|SEK|NOK|DKK|PLN|CZK|kr|Fr)\b\.?|zł|Kč/u
 const UNIT_AFFIX_PATTERN = new RegExp(
-  `^([+-]?)\\s*(?:${CURRENCY_OR_PERCENT_PATTERN.source})\\s*|\\s*(?:${CURRENCY_OR_PERCENT_PATTERN.source})$`,
+  `^([+-]?)\\s*(?:${UNIT_SYMBOL_PATTERN.source})\\s*|\\s*(?:${UNIT_SYMBOL_PATTERN.source})$`,
   'u',
 )
 
@@ -261,6 +266,7 @@ export function swapDayAndMonth(days: number): number {
 /** Formats a cell for use as a column name or a category. */
 export function formatCell(cell: Cell): string {
   if (typeof cell !== 'object') return String(cell)
+  if ('percent' in cell) return String(cell.percent)
   return new Date(Math.round(cell.days * DAY_MS))
     .toISOString()
     .slice(0, Number.isInteger(cell.days) ? 10 : 19)

@@ -5,7 +5,13 @@
  * cell that is neither empty, nor a number, nor a date.
  */
 
-import { compareNames, formatNameList, quoteValue, truncateText } from '../../../../engine/index.ts'
+import {
+  compareNames,
+  formatNameList,
+  type Notation,
+  quoteValue,
+  truncateText,
+} from '../../../../engine/index.ts'
 import { type Column, type ColumnType, toNameKey, UNTICKED } from '../table.ts'
 import {
   type Cell,
@@ -16,10 +22,12 @@ import {
   isNumberFormat,
   isTickMark,
   normalizeSpelling,
+  type ParsedCell,
   parseCell,
   swapDayAndMonth,
 } from './cells.ts'
 import { QuantityCollector } from './quantities.ts'
+import { SymbolCollector, type TrainedColumn } from './symbols.ts'
 
 /** A column with more different words than this is text. */
 const MAX_WORDS = 1_000
@@ -32,6 +40,8 @@ const MAX_CATEGORY_LIKE_VALUES = 12
 const MAX_DISTINCT_REMARKS = 3
 /** A column needs this many filled cells to count as free text because its words do not repeat. */
 const MIN_CELLS_FOR_TEXT = 8
+/** Such a unit may be a currency that has no symbol in units.ts, such as BRL. */
+const CURRENCY_CODE_PATTERN = /^[A-Z]{3}$/
 /** Stands for a word beyond the first MAX_WORDS. */
 const UNLISTED_WORD_INDEX = -1
 
@@ -74,6 +84,17 @@ export interface FileContext {
   takenAsMissing: Set<string>
 }
 
+interface ColumnRules {
+  /** whether its words stay categories, however many there are */
+  staysCategorical?: boolean
+  /** the type that the user has declared */
+  type?: ColumnType
+  /** for new rows: how the column was read in the model's training table */
+  trained?: TrainedColumn
+  /** as in `Table` */
+  isLegacy?: boolean
+}
+
 export class ColumnBuilder {
   /** the number of cells of each format */
   readonly counts = new Int32Array(Object.keys(CellFormat).length)
@@ -88,17 +109,15 @@ export class ColumnBuilder {
 
   private readonly staysCategorical: boolean
   private readonly quantities: QuantityCollector | null
+  private readonly symbols: SymbolCollector | null
 
-  /**
-   * @param rules `staysCategorical`: its words stay categories, however many there are. `type`: the type that
-   * the user has declared. `isLegacy`: as in `Table`
-   */
   constructor(
     readonly name: string,
-    private readonly rules: { staysCategorical?: boolean; type?: ColumnType; isLegacy?: boolean },
+    private readonly rules: ColumnRules,
   ) {
     this.staysCategorical = Boolean(rules.staysCategorical) || rules.type === 'category'
     this.quantities = rules.isLegacy || rules.type === 'category' ? null : new QuantityCollector()
+    this.symbols = rules.isLegacy ? null : new SymbolCollector()
   }
 
   hasWord(word: string): boolean {
@@ -110,7 +129,7 @@ export class ColumnBuilder {
     if (row >= this.formats.length) this.resize(Math.ceil(1.5 * row))
     const wordIndex =
       typeof cell === 'string' && this.words.size > 0 ? this.words.get(cell) : undefined
-    const { format, value } =
+    const { format, value, symbol }: ParsedCell =
       wordIndex === undefined ? parseCell(cell) : { format: CellFormat.word, value: wordIndex }
     if (format === CellFormat.word) {
       this.quantities?.add(row, String(cell))
@@ -118,6 +137,7 @@ export class ColumnBuilder {
       return
     }
     if (isNumberFormat(format)) this.sum += value
+    if (symbol) this.symbols?.add(row, symbol)
     if (
       this.firstAmbiguousCell === '' &&
       (format === CellFormat.ambiguousPoint ||
@@ -132,7 +152,7 @@ export class ColumnBuilder {
   finish(rows: number, context: FileContext): Column {
     this.resize(rows)
     const unitGroups = this.convertQuantities()
-    const guessNote = this.resolveAmbiguousCells(context)
+    const { notation, guessNote } = this.resolveAmbiguousCells(context)
     const tickColumn = this.buildTickColumn(context.notes)
     this.clearMissingCells(context)
     for (const { rows, factor } of unitGroups) for (const row of rows) this.values[row] *= factor
@@ -145,8 +165,14 @@ export class ColumnBuilder {
         `Read ${truncateText(this.name)} as numbers in ${column.unit}${convertedUnits.length > 0 ? `, converting ${formatNameList(convertedUnits)}` : ''}.`,
       )
     }
-    if (guessNote && (column.kind === 'number' || column.kind === 'date'))
-      context.notes.push(guessNote)
+    if (column.kind === 'number' || column.kind === 'date') {
+      const key = column.kind === 'date' ? 'dayFirst' : 'decimalComma'
+      if (!this.rules.isLegacy && notation[key] !== undefined)
+        column.notation = { [key]: notation[key] }
+      if (guessNote) context.notes.push(guessNote)
+    }
+    if (column.kind === 'number' && this.symbols)
+      context.notes.push(...this.symbols.applyTo(column, this.rules.trained))
     this.values = new Float64Array()
     this.formats = new Uint8Array()
     this.words.clear()
@@ -171,6 +197,8 @@ export class ColumnBuilder {
         const [format, value] = [unit.formats[i], unit.values[i]]
         this.clearCell(row)
         this.storeCell(row, format, value)
+        if (CURRENCY_CODE_PATTERN.test(unit.name) && unit.factor === 1)
+          this.symbols?.add(row, unit.name)
         if (format === CellFormat.ambiguousPoint) this.firstAmbiguousCell ||= value.toFixed(3)
         if (format === CellFormat.ambiguousComma)
           this.firstAmbiguousCell ||= value.toFixed(3).replace('.', ',')
@@ -240,15 +268,21 @@ export class ColumnBuilder {
   }
 
   /**
-   * Resolves ambiguous cells by the conventions of the column, or else of the file. Returns a note
-   * for the user if it had to guess.
+   * Resolves ambiguous cells by the conventions of the column, or else of the file, or else of the
+   * model's training table. Returns those that are known or were needed, and a note for the user if
+   * it had to guess.
    */
-  private resolveAmbiguousCells({ conventions, separator }: FileContext): string | null {
+  private resolveAmbiguousCells({ conventions, separator }: FileContext): {
+    notation: Notation
+    guessNote?: string
+  } {
     const { formats, values, counts } = this
-    if (this.firstAmbiguousCell === '') return null
     const columnConventions = inferConventions([this])
-    const observedDecimalComma = columnConventions.decimalComma ?? conventions.decimalComma
-    const observedDayFirst = columnConventions.dayFirst ?? conventions.dayFirst
+    const observe = (key: keyof Conventions) =>
+      columnConventions[key] ?? conventions[key] ?? this.rules.trained?.notation?.[key]
+    const [observedDecimalComma, observedDayFirst] = [observe('decimalComma'), observe('dayFirst')]
+    if (this.firstAmbiguousCell === '')
+      return { notation: { decimalComma: observedDecimalComma, dayFirst: observedDayFirst } }
     // Spreadsheets separate cells by semicolons where commas separate decimals, and those countries
     // begin dates with the day.
     const decimalComma =
@@ -268,11 +302,13 @@ export class ColumnBuilder {
     const resolvedValue = resolveValue(format, value)
     const isStandardDecimal = format === CellFormat.ambiguousPoint && !decimalComma
     const observedConvention = isDateFormat(format) ? observedDayFirst : observedDecimalComma
-    if (observedConvention !== null || isStandardDecimal) return null
+    const notation = { decimalComma, dayFirst }
+    if (observedConvention !== undefined || isStandardDecimal) return { notation }
     const [interpretation, advice] = isDateFormat(format)
       ? [formatCell({ days: resolvedValue }), 'write dates with the year first']
       : [resolvedValue, 'save numbers with a decimal point and without separators of thousands']
-    return `In ${truncateText(this.name)}, took ${this.firstAmbiguousCell} for ${interpretation}, which is a guess. If it is wrong, ${advice}.`
+    const guessNote = `In ${truncateText(this.name)}, took ${this.firstAmbiguousCell} for ${interpretation}, which is a guess. If it is wrong, ${advice}.`
+    return { notation, guessNote }
   }
 
   private clearMissingCells({ missing, notMissing, takenAsMissing }: FileContext): void {

@@ -68,6 +68,9 @@ export class TableBuilder {
   private columns: ColumnBuilder[] | null = null
   private header: readonly Cell[] = []
   private rowCount = 0
+  /** the number of the last row above the data, which is usually the header */
+  private lastLeadingRow = 0
+  private readonly rowNumbers: number[] = []
   private readonly notes: string[] = []
   private readonly tallies = {
     aboveTable: new RowTally(),
@@ -135,6 +138,8 @@ export class TableBuilder {
       rows: this.rowCount,
       columns: result.columns,
       notes: [...notes, ...result.notes],
+      missing: this.options.missing,
+      ...(this.options.numbersRows && { rowNumbers: this.rowNumbers }),
       ...(this.options.isLegacy && { isLegacy: true }),
     }
   }
@@ -148,6 +153,7 @@ export class TableBuilder {
     ]
     for (const row of leadingRows.filter((_, i) => i !== headerRow))
       this.tallies.aboveTable.add(row)
+    this.lastLeadingRow = leadingRows.at(-1)?.number ?? 0
     this.header = headerRow === null ? [] : leadingRows[headerRow].cells
     const sortedRowLengths = rows.map(({ cells }) => cells.length).sort((a, b) => a - b)
     // An Excel table is as wide as its longest row. A text file without a header has the median
@@ -212,6 +218,7 @@ export class TableBuilder {
     checkTableSize(this.rowCount + 1, columns.length)
     for (let i = Math.min(cells.length, columns.length); i-- > 0; )
       if (cells[i] !== '') columns[i].setCell(this.rowCount, cells[i])
+    if (this.options.numbersRows) this.rowNumbers.push(row.number - this.lastLeadingRow)
     this.rowCount++
   }
 

@@ -345,7 +345,7 @@ function decodeCell(
   const value = Number(text)
   if (type !== 'n' || !Number.isFinite(value)) return unescapeText(text)
   const numberStyle = numberStyles[Number(style)]
-  if (numberStyle === 'percent') return Number((100 * value).toPrecision(15))
+  if (numberStyle === 'percent') return { percent: Number((100 * value).toPrecision(15)) }
   if (numberStyle === 'time') return Math.round(DAY_MS * value) / HOUR_MS
   if (numberStyle !== 'date' || Math.abs(value) > LAST_DAY_SERIAL) return value
   const day = Math.floor(value)
