@@ -26,12 +26,11 @@ import {
   planSelectedRuns,
   type RowFilter,
   readKnownRuns,
-  SeedCounts,
   writeKnownSummary,
 } from './paper/chosen-runs.ts'
 import {
   type Claim,
-  getDefaultSeedCounts,
+  getDefaultSeedCount,
   listClaimScales,
   planClaim,
   type Scale,
@@ -80,13 +79,13 @@ export function paperCommand(): Command {
     )
     .option(
       '--seeds <number>',
-      'runs of each setting at first; default: those of the claim’s design, or else 4 at minutes and 3 at other scales',
+      'runs of each setting; default: those of the claim’s design, or else 4 at minutes and 3 at other scales',
       createPositiveIntegerParser('--seeds'),
     )
     .addOption(
       new Option(
         '--max-seeds <number>',
-        'add runs where a comparison is not decided, up to this many; default: --seeds, or those of the claim’s design, or 4 at minutes, 12 at night, 6 at full',
+        'the same as --seeds, which it overrides. No runs are added to decide a comparison',
       ).argParser(createPositiveIntegerParser('--max-seeds')),
     )
     .option(
@@ -134,7 +133,7 @@ export function paperCommand(): Command {
       }
       if (!dryRun) return testClaims(selectedClaims, flags)
       for (const claim of selectedClaims) {
-        const seedCount = countSeeds(claim, flags).initialCount
+        const seedCount = countSeeds(claim, flags)
         const countRowSeeds = (settings: Settings) =>
           matchesFilter(settings, rowFilter) ? seedCount : 0
         process.stdout.write(
@@ -145,16 +144,8 @@ export function paperCommand(): Command {
   )
 }
 
-/** Returns how many seeds each row starts with, and how many an undecided comparison may get. */
-function countSeeds(claim: Claim, { scale, seeds, maxSeeds }: PaperFlags) {
-  const defaultSeedCounts = getDefaultSeedCounts(claim, scale)
-  const initialCount =
-    seeds ?? Math.min(defaultSeedCounts.first, maxSeeds ?? Number.POSITIVE_INFINITY)
-  return {
-    initialCount,
-    maxCount: Math.max(initialCount, maxSeeds ?? seeds ?? defaultSeedCounts.most),
-  }
-}
+const countSeeds = (claim: Claim, { scale, seeds, maxSeeds }: PaperFlags): number =>
+  maxSeeds ?? seeds ?? getDefaultSeedCount(claim, scale)
 
 /** Prints all claims, and how long it takes to test each on this machine. */
 async function printClaims(threads: number): Promise<void> {
@@ -162,7 +153,7 @@ async function printClaims(threads: number): Promise<void> {
   for (const claim of claims) {
     process.stdout.write(`${claim.name} (${claim.paper})\n  ${claim.statement}.\n`)
     for (const scale of listClaimScales(claim)) {
-      const plan = planClaim(claim, scale, getDefaultSeedCounts(claim, scale).first)
+      const plan = planClaim(claim, scale, getDefaultSeedCount(claim, scale))
       const time = formatRoughDuration(await estimateSeconds(plan, threads, speedCache))
       process.stdout.write(
         `  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`,
@@ -183,49 +174,42 @@ async function testClaims(selectedClaims: readonly Claim[], flags: PaperFlags): 
   }
 }
 
-/**
- * Runs a claim's sweep, adds seeds while that can still decide a comparison, and returns the
- * results as text.
- */
+/** Runs a claim's sweep, and returns the results as text. */
 async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
   const { out, scale, known: knownFolder, only: rowFilter = [] } = flags
-  const { initialCount, maxCount } = countSeeds(claim, flags)
-  const seedCounts = new SeedCounts(initialCount, maxCount)
+  const seedCount = countSeeds(claim, flags)
   const knownFlag = knownFolder ? ` --known ${quoteShellWord(knownFolder)}` : ''
   const onlyFlag =
     rowFilter.length > 0
       ? ` --only ${quoteShellWord(rowFilter.map((part) => part.join('=')).join(','))}`
       : ''
-  const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${initialCount} --max-seeds ${maxCount} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
-  for (;;) {
-    const knownRuns = knownFolder ? await readKnownRuns(knownFolder, claim, scale) : []
-    const plan = planSelectedRuns(claim, scale, {
-      seeds: seedCounts,
-      only: rowFilter,
-      known: knownRuns,
-    })
-    const summary = await runSweep({
-      ...flags,
-      plan,
-      known: knownRuns,
-      folder: path.join(out, plan.name),
-      resumeCommand,
-      signal,
-    })
-    // The known runs are read again, because another process may have added some meanwhile.
-    if (knownFolder)
-      await writeKnownSummary(knownFolder, summary, await readKnownRuns(knownFolder, claim, scale))
-    const { comparisonResults, speedups, verdict } = evaluateClaim(claim, summary)
-    if (!signal.aborted && seedCounts.addSeeds(comparisonResults, summary.table)) continue
-    const details = claim.benchmark
-      ? [...listBenchmarkRows(claim, summary).map(formatBenchmarkLine), claim.benchmark.differences]
-      : [
-          ...speedups.map(describeSpeedup),
-          ...comparisonResults.map((comparison) => describeComparison(comparison, claim)),
-        ]
-    const verdictText = claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`
-    const heading = `${claim.statement} (${claim.paper})${verdictText}`
-    const detailLines = details.map((line) => `  ${line}\n`).join('')
-    return `${formatSweepTable(summary.table)}\n\n${heading}\n${detailLines}\n`
-  }
+  const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${seedCount} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
+  const knownRuns = knownFolder ? await readKnownRuns(knownFolder, claim, scale) : []
+  const plan = planSelectedRuns(claim, scale, {
+    seedCount,
+    only: rowFilter,
+    known: knownRuns,
+  })
+  const summary = await runSweep({
+    ...flags,
+    plan,
+    known: knownRuns,
+    folder: path.join(out, plan.name),
+    resumeCommand,
+    signal,
+  })
+  // The known runs are read again, because another process may have added some meanwhile.
+  if (knownFolder)
+    await writeKnownSummary(knownFolder, summary, await readKnownRuns(knownFolder, claim, scale))
+  const { comparisonResults, speedups, verdict } = evaluateClaim(claim, summary)
+  const details = claim.benchmark
+    ? [...listBenchmarkRows(claim, summary).map(formatBenchmarkLine), claim.benchmark.differences]
+    : [
+        ...speedups.map(describeSpeedup),
+        ...comparisonResults.map((comparison) => describeComparison(comparison, claim)),
+      ]
+  const verdictText = claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`
+  const heading = `${claim.statement} (${claim.paper})${verdictText}`
+  const detailLines = details.map((line) => `  ${line}\n`).join('')
+  return `${formatSweepTable(summary.table)}\n\n${heading}\n${detailLines}\n`
 }

@@ -13,7 +13,6 @@ import {
   parseRowFilter,
   planSelectedRuns,
   readKnownRuns,
-  SeedCounts,
   writeKnownSummary,
 } from './chosen-runs.ts'
 import { pflCifar10 } from './claims/cross-device.ts'
@@ -120,7 +119,7 @@ it('a sweep does not recompute runs whose results are stored', async () => {
 it('all rows keep their runs, also with more seeds than the command allows', async () => {
   const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), mainModels, 'full')
   const { rows } = planSelectedRuns(mainModels, 'full', {
-    seeds: new SeedCounts(1, 1),
+    seedCount: 1,
     only: parseRowFilter('algorithm=gt-muon'),
     known,
   })
@@ -135,7 +134,7 @@ it('a run counts for its own row alone, not for one with fewer settings', async 
   const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), pflCifar10, 'full')
   const known = [{ ...run, settings: { partition: 'dirichlet', clientClipNorm: 10, seed: 1 } }]
   const { rows } = planSelectedRuns(pflCifar10, 'full', {
-    seeds: new SeedCounts(1, 1),
+    seedCount: 1,
     only: parseRowFilter('partition=iid'),
     known,
   })

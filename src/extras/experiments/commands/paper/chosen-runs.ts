@@ -1,6 +1,6 @@
 /*
- * Chooses which runs of a paper's claim are computed: the rows that `--only` names, with as many
- * seeds as a verdict needs. A row is one combination of a sweep's settings. A "known" run is a
+ * Chooses which runs of a paper's claim are computed: the rows that `--only` names, with a fixed
+ * number of seeds. A row is one combination of a sweep's settings. A "known" run is a
  * finished one whose summary is in the folder `--known`; it is not computed again. A trial is a run
  * that tunes a setting, such as the learning rate.
  */
@@ -12,11 +12,10 @@ import { replaceFile } from '../../../../cli/system/replace-file.ts'
 import { describeAllowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
 import { migrateRunKeys } from '../../sweep/former-keys.ts'
-import { findRunRow, matchesRow } from '../../sweep/rows.ts'
+import { findRunRow } from '../../sweep/rows.ts'
 import { readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { listSettingNames } from '../../sweep/table.ts'
 import { type Claim, getSweepName, planClaim, type Scale } from './claim.ts'
-import type { ComparisonResult } from './verdict.ts'
 
 /**
  * The settings that rows must have to be run, as `--only algorithm=fedavg,partition=iid` names
@@ -67,46 +66,6 @@ export function findFilterProblem(
 }
 
 /**
- * The number of seeds of each row. Rows in comparisons that are not decided get twice as many, up
- * to `maxCount`.
- */
-export class SeedCounts {
-  private readonly counts = new Map<string, number>()
-
-  constructor(
-    private readonly initialCount: number,
-    readonly maxCount: number,
-  ) {}
-
-  getCount = (settings: Settings): number =>
-    this.counts.get(JSON.stringify(settings)) ?? this.initialCount
-
-  /** Adds seeds to the rows of undecided comparisons. Returns whether it has added any. */
-  addSeeds(
-    comparisonResults: readonly ComparisonResult[],
-    table: readonly { settings: Settings }[],
-  ): boolean {
-    // A comparison subtracts the results of its `minus` rows from those of its `plus` rows.
-    const undecidedRowSelectors = comparisonResults
-      .filter(({ verdict }) => verdict === 'not decided')
-      .flatMap(({ comparison: { plus, minus } }) => [...plus, ...minus])
-    const rowsToExtend = table.filter(
-      ({ settings }) =>
-        this.getCount(settings) < this.maxCount &&
-        undecidedRowSelectors.some((selector) => matchesRow(settings, selector)),
-    )
-    // Runs are compared seed by seed, so the settings of a comparison need equally many.
-    const count = Math.min(
-      this.maxCount,
-      2 * Math.min(...rowsToExtend.map(({ settings }) => this.getCount(settings))),
-    )
-    for (const { settings } of rowsToExtend)
-      this.counts.set(JSON.stringify(settings), Math.max(count, this.getCount(settings)))
-    return rowsToExtend.length > 0
-  }
-}
-
-/**
  * Plans the runs that a command asks for, and all known runs. So asking for fewer seeds never drops
  * a finished run.
  */
@@ -114,22 +73,21 @@ export function planSelectedRuns(
   claim: Claim,
   scale: Scale,
   {
-    seeds,
+    seedCount,
     only: rowFilter,
     known: knownRuns,
-  }: { seeds: SeedCounts; only: RowFilter; known: SweepSummary['runs'] },
+  }: { seedCount: number; only: RowFilter; known: SweepSummary['runs'] },
 ) {
   const results = knownRuns.filter(({ purpose }) => purpose === 'result')
   const knownSeeds = new Set(results.map(({ settings }) => settings.seed))
-  const seedCount = Math.max(seeds.maxCount, knownSeeds.size)
   const { rows } = planClaim(claim, scale, 1)
   const rowKeysOfResults = results.map((run) =>
     JSON.stringify(findRunRow(run.settings, rows)?.settings),
   )
-  return planClaim(claim, scale, seedCount, (settings) => {
+  return planClaim(claim, scale, Math.max(seedCount, knownSeeds.size), (settings) => {
     const rowKey = JSON.stringify(settings)
     return Math.max(
-      matchesFilter(settings, rowFilter) ? seeds.getCount(settings) : 0,
+      matchesFilter(settings, rowFilter) ? seedCount : 0,
       rowKeysOfResults.filter((other) => other === rowKey).length,
     )
   })

@@ -18,22 +18,14 @@ import { readSweep } from '../../sweep/read-sweep.ts'
 export const scales = ['minutes', 'night', 'full'] as const
 export type Scale = (typeof scales)[number]
 
-/**
- * The number of seeds of each row: `first` at the start, and up to `most` while a comparison is
- * undecided.
- */
-const DEFAULT_SEED_COUNTS: Record<Scale, { first: number; most: number }> = {
-  minutes: { first: 4, most: 4 },
-  night: { first: 3, most: 12 },
-  full: { first: 3, most: 6 },
-}
+const DEFAULT_SEED_COUNTS: Record<Scale, number> = { minutes: 4, night: 3, full: 3 }
 
-export function getDefaultSeedCounts({ seeds }: Claim, scale: Scale) {
-  const fixedSeeds = seeds?.[scale]
-  return fixedSeeds
-    ? { first: fixedSeeds.length, most: fixedSeeds.length }
-    : DEFAULT_SEED_COUNTS[scale]
-}
+/**
+ * The number of seeds is fixed before the runs. Adding seeds until a comparison is decided would
+ * make wrong verdicts more likely than their confidence intervals say.
+ */
+export const getDefaultSeedCount = ({ seeds }: Claim, scale: Scale): number =>
+  seeds?.[scale]?.length ?? DEFAULT_SEED_COUNTS[scale]
 
 /** Returns the seeds that the claim has fixed, and after them 1, 2, 3, ... */
 function listSeeds({ seeds }: Claim, scale: Scale, count: number): number[] {

@@ -7,14 +7,8 @@ import { findNextEvaluation, parseRunConfig, stepsPerRound } from '../../../../e
 import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { listPossibleCandidates } from '../../sweep/tuning.ts'
-import {
-  findFilterProblem,
-  matchesFilter,
-  parseRowFilter,
-  readKnownRuns,
-  SeedCounts,
-} from './chosen-runs.ts'
-import { getDefaultSeedCounts, listClaimScales, planClaim, type Scale } from './claim.ts'
+import { findFilterProblem, matchesFilter, parseRowFilter, readKnownRuns } from './chosen-runs.ts'
+import { getDefaultSeedCount, listClaimScales, planClaim, type Scale } from './claim.ts'
 import { claims } from './index.ts'
 import { formatBenchmarkLine, listBenchmarkRows } from './published.ts'
 import { combineVerdicts, evaluateClaim } from './verdict.ts'
@@ -168,19 +162,6 @@ describe('a comparison', () => {
     expect(comparing(ahead, { localModelsAt: 12 }).seeds).toBe(0)
   })
 
-  it('gets more seeds while it is not decided, up to a limit', () => {
-    const table = ['gmc', 'dgc', 'cser'].map((algorithm) => ({ settings: { algorithm } }))
-    const seeds = new SeedCounts(2, 5)
-    const counts = () => table.map(({ settings }) => seeds.getCount(settings))
-    expect(seeds.addSeeds([comparing(ahead, { minPoints: 0 })], table)).toBe(false)
-    const undecided = [comparing(ahead, { minPoints: 1 })]
-    expect(seeds.addSeeds(undecided, table)).toBe(true)
-    expect(counts()).toEqual([4, 4, 2])
-    expect(seeds.addSeeds(undecided, table)).toBe(true)
-    expect(counts()).toEqual([5, 5, 2])
-    expect(seeds.addSeeds(undecided, table)).toBe(false)
-  })
-
   it('scores a diverged model at chance level', () => {
     expect(
       comparing(runsOf('gmc', [null, null, null]), { minPoints: 0 }).difference?.mean,
@@ -256,7 +237,7 @@ it('a claim holds when all of its comparisons do', () => {
 
 it('a fixed design has its own seeds, and gets further ones only on request', () => {
   const claim = claims.find(({ name }) => name === 'gmc-resnet20') ?? expect.fail()
-  expect(getDefaultSeedCounts(claim, 'night')).toEqual({ first: 4, most: 4 })
+  expect(getDefaultSeedCount(claim, 'night')).toBe(4)
   const [{ candidates }] = planClaim(claim, 'night', 6).rows
   expect(candidates[0].runs.map(({ config }) => config.seed)).toEqual([42, 1, 2, 3, 4, 5])
 })

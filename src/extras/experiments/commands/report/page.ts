@@ -31,13 +31,7 @@ import {
   type TableRow,
 } from '../../sweep/table.ts'
 import { listPossibleRuns } from '../../sweep/tuning.ts'
-import {
-  type Claim,
-  getDefaultSeedCounts,
-  planClaim,
-  type RowSelector,
-  scales,
-} from '../paper/claim.ts'
+import { type Claim, planClaim, type RowSelector, scales } from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
 import { BENCHMARK_HEADER, formatBenchmarkCells, listBenchmarkRows } from '../paper/published.ts'
 import type { MeasuredSpeedup } from '../paper/speedup.ts'
@@ -131,13 +125,11 @@ function buildSection(sweep: ReportedSweep): Section {
       sweep,
     }
   }
+  const seedCount = new Set(sweep.summary.runs.map(({ settings }) => settings.seed)).size
   const configs =
     sweep.configs.size > 0
       ? sweep.configs
-      : findPlannedConfigs(
-          planClaim(claim, scale, getDefaultSeedCounts(claim, scale).most),
-          sweep.summary,
-        )
+      : findPlannedConfigs(planClaim(claim, scale, Math.max(1, seedCount)), sweep.summary)
   return {
     title: `${claim.paper}: \`${scale}\``,
     claim,
