@@ -20,13 +20,14 @@ import {
 } from '../../engine/index.ts'
 
 const amountSchema = z.number().min(0)
-const fractionSchema = z.number().min(0).max(1)
+/** An accuracy as a fraction. A regression has its R² in that place, which can be negative. */
+const accuracySchema = z.number().max(1)
 
 /** Accuracies of the workers' local models, and of the averaged one; null if that was not tested. */
 export const scoresSchema = z.object({
-  mean: fractionSchema,
-  worst: fractionSchema,
-  averaged: fractionSchema.nullable(),
+  mean: accuracySchema,
+  worst: accuracySchema,
+  averaged: accuracySchema.nullable(),
 })
 /** Accuracies as fractions, or losses in nats, of which the worst is the highest. */
 export type Scores = z.output<typeof scoresSchema>
@@ -254,7 +255,7 @@ export const countServerBytes = (finishedEvents: readonly FinishedEvent[]): numb
 export const evaluationSchema = z.object({
   step: z.int().min(0),
   epoch: amountSchema,
-  accuracy: fractionSchema,
+  accuracy: accuracySchema,
   /** Null also stands for infinity, which JSON lacks. */
   loss: z.number().nullable(),
   consensusDistance: amountSchema.nullable(),

@@ -103,7 +103,7 @@ export const evaluationEvent = z.object({
   epoch: numberOrNaN,
   /**
    * test accuracy (from 0 to 1) and mean cross-entropy of the local model; for regression,
-   * R² but at least 0, and the mean loss
+   * R², which can be negative, and the mean loss
    */
   accuracy: numberOrNaN,
   loss: numberOrNaN,

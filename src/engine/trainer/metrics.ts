@@ -62,7 +62,7 @@ export function computeRegressionMetrics(
 }
 
 /**
- * Returns R², but at least 0, for a numeric target that is predicted as one of several evenly
+ * Returns R² for a numeric target that is predicted as one of several evenly
  * spaced bins. Tables in the layout of version 1 do regression that way. The result takes the place
  * of the accuracy.
  */
@@ -73,7 +73,5 @@ export function computeExplainedVariance(confusion: readonly Uint32Array[]): num
     sum(Array.from(weights, (count, bin) => count * (bin - center) * (bin - center)))
   const totalSquares = sumSquaredDistances(counts, mean)
   // A row's index is its true bin, so `map` measures each row's predictions from the truth.
-  return totalSquares === 0
-    ? 0
-    : Math.max(0, 1 - sum(confusion.map(sumSquaredDistances)) / totalSquares)
+  return totalSquares === 0 ? 0 : 1 - sum(confusion.map(sumSquaredDistances)) / totalSquares
 }

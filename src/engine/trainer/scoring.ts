@@ -197,7 +197,7 @@ export function computeMetrics(
   if (errors.length > 0) {
     const metrics = computeRegressionMetrics(errors, testedCount, targetDeviation)
     return {
-      accuracy: Math.max(0, metrics.r2),
+      accuracy: metrics.r2,
       examples: testedCount,
       loss,
       classAccuracy: [],

@@ -79,7 +79,7 @@ export const rSquaredChart: Chart = {
         ({ evaluations }) =>
           evaluations.findLastRowWith('r2') >= 0 || evaluations.findLastRowWith('averagedR2') >= 0,
       )
-    // Without an `r2` column, the accuracy column holds R², clamped to at least 0.
+    // Without an `r2` column, the accuracy column holds R².
     if (!hasR2) return accuracyChart.buildRows(metrics, axis, smoothing)
     return buildResultRows(metrics, axis, smoothing, {
       localColumn: 'r2',

@@ -57,7 +57,7 @@ export interface RunFigures {
    * earlier versions have stored
    */
   loss?: Scores | null
-  /** the results of a regression. Its `accuracy` is then R², clamped to at least 0. */
+  /** the results of a regression. Its `accuracy` is then R², which releases up to 0.5.0 clamped to at least 0. */
   regression?: RunResult['regression']
   /**
    * the bytes of vectors and message headers that a worker has sent, as the mean over the workers

@@ -207,6 +207,8 @@ export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisNa
   const label = `${score.title}${datasetPhrase}${score.unit ? ` (${score.unit})` : ''}`
   const getResult = (evaluation: Evaluation) =>
     score.factor * (evaluation[score.field] ?? Number.NaN)
+  // Only R² can be negative.
+  const minResult = score === scores.regression ? Number.NEGATIVE_INFINITY : 0
   const lines = methods.map(({ name, runs }) => ({
     name,
     points: averageOverSeeds(runs, getResult)
@@ -216,7 +218,7 @@ export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisNa
         x: getX(point),
         y: point.mean,
         ...(runs.length > 1 && {
-          low: Math.max(0, point.mean - point.deviation),
+          low: Math.max(minResult, point.mean - point.deviation),
           high: Math.min(score.max, point.mean + point.deviation),
         }),
       })),

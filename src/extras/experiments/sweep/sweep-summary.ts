@@ -12,18 +12,17 @@ import { renameSettings } from './migrate.ts'
 const settingsSchema = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
 const countSchema = z.int().min(0)
 const nonNegativeSchema = z.number().min(0)
-const fractionSchema = z.number().min(0).max(1)
+/** An accuracy as a fraction. A regression has its R² in that place, which can be negative. */
+const accuracySchema = z.number().max(1)
 
 /**
  * `interval` is the 95 % confidence interval of the mean over the seeds; null for fewer than two
  * seeds.
  */
 const estimateSchema = z.object({
-  mean: fractionSchema,
+  mean: accuracySchema,
   interval: z.tuple([z.number(), z.number()]).nullable(),
 })
-
-const signedEstimateSchema = estimateSchema.extend({ mean: z.number() })
 
 const rowSchema = z.object({
   settings: settingsSchema,
@@ -39,10 +38,10 @@ const rowSchema = z.object({
   localAccuracy: estimateSchema.nullable(),
   /**
    * For a regression: the R² of the averaged model and of the local models. The fields for accuracy
-   * then hold the same values, clamped to at least 0.
+   * then hold the same values, which releases up to 0.5.0 clamped to at least 0.
    */
-  r2: signedEstimateSchema.nullable().optional(),
-  localR2: signedEstimateSchema.nullable().optional(),
+  r2: estimateSchema.nullable().optional(),
+  localR2: estimateSchema.nullable().optional(),
   /**
    * The local models' mean accuracy on their workers' own distributions, if a row of the sweep has
    * personalization.
@@ -59,7 +58,7 @@ const rowSchema = z.object({
 
 const curvePointSchema = evaluationSchema.extend({
   /** The mean accuracy of the workers' local models; missing in sweeps of earlier releases. */
-  localAccuracy: fractionSchema.optional(),
+  localAccuracy: accuracySchema.optional(),
 })
 export type CurvePoint = z.output<typeof curvePointSchema>
 
@@ -80,14 +79,14 @@ export const runRecordSchema = z.object({
    * Accuracy of the averaged model at the last evaluation before the run diverged; null or absent
    * if there was none.
    */
-  reached: fractionSchema.nullable().optional(),
+  reached: accuracySchema.nullable().optional(),
   machine: z.string().nullable(),
   steps: countSchema,
   seconds: nonNegativeSchema,
   /** As in the summary of a run. */
   accuracy: scoresSchema.nullable(),
   /** The mean over the workers. */
-  personalizedAccuracy: fractionSchema.optional(),
+  personalizedAccuracy: accuracySchema.optional(),
   /** Only for a regression. */
   r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
   /** The effective number of classes in each worker's shard, by rank. */

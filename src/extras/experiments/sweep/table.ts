@@ -30,6 +30,8 @@ export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Reco
     const finishedRuns = rowRecords.filter(({ status }) => status === 'finished')
     // A sweep that is only about the averaged model tests each local one on a single image.
     const skipsLocalTests = bestCandidate?.runs[0].config.ownModelTests === 1
+    const isRegression = finishedRuns.some(({ r2 }) => r2)
+    const estimateScore = isRegression ? estimateMean : estimateAccuracy
     const sentBytesPerRun = finishedRuns.flatMap(({ sentBytes }) =>
       sentBytes ? sentBytes.payload + sentBytes.framing : [],
     )
@@ -39,11 +41,11 @@ export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Reco
       planned: row.candidates[0].runs.length,
       finished: finishedRuns.length,
       failed: rowRecords.length - finishedRuns.length,
-      accuracy: estimateAccuracy(finishedRuns.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
+      accuracy: estimateScore(finishedRuns.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
       localAccuracy: skipsLocalTests
         ? null
-        : estimateAccuracy(finishedRuns.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
-      ...(finishedRuns.some(({ r2 }) => r2) && {
+        : estimateScore(finishedRuns.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
+      ...(isRegression && {
         r2: estimateMean(finishedRuns.flatMap(({ r2 }) => r2?.averaged ?? [])),
         localR2: estimateMean(finishedRuns.flatMap(({ r2 }) => r2?.mean ?? [])),
       }),

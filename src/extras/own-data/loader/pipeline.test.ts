@@ -83,10 +83,10 @@ describe('regression', () => {
     })
   })
 
-  it('has a negative R² for a model that is worse than the mean, and an accuracy of 0 for older programs', async () => {
+  it('has a negative R² for a model that is worse than the mean, also in place of the accuracy', async () => {
     const { summary } = await train(await owners((a) => a), { steps: 1, learningRate: 4 })
     expect(summary.regression?.r2.averaged).toBeLessThan(-0.1)
-    expect(summary.accuracy?.averaged).toBe(0)
+    expect(summary.accuracy).toEqual(summary.regression?.r2)
   })
 })
 

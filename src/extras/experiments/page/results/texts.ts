@@ -37,7 +37,7 @@ export const resultTexts = {
   curves: 'Accuracy of the averaged model',
   curvesHelp:
     'The mean over the seeds of each row, and behind it a band from the worst seed to the best.',
-  r2Curves: 'R² of the averaged model, drawn as 0 where it is negative',
+  r2Curves: 'R² of the averaged model',
   bytes: 'Accuracy against bytes',
   r2Bytes: 'R² against bytes',
   bytesHelp:

@@ -13,6 +13,7 @@ import { commandExtras } from '../../../commands.ts'
 import { attachUserData } from '../../../experiments/commands/sweep/user-data.ts'
 import { listPlanKeys, planSweep } from '../../../experiments/sweep/plan.ts'
 import { readSweep } from '../../../experiments/sweep/read-sweep.ts'
+import { runRecordSchema } from '../../../experiments/sweep/sweep-summary.ts'
 import { buildSweepTable, formatSweepTable } from '../../../experiments/sweep/table.ts'
 import type { RunRecord } from '../../../experiments/sweep/tuning.ts'
 import { agreeOnLayoutLocally } from '../../pipeline/table-source.ts'
@@ -225,15 +226,16 @@ it('a sweep of a regression tunes by R² and shows it, also where it is negative
     {
       key,
       status: 'finished',
-      accuracy: { mean: 0, worst: 0, averaged: 0 },
+      accuracy: { mean: r2, worst: r2, averaged: r2 },
       r2: { mean: r2, worst: r2, averaged: r2 },
     } as RunRecord,
   ]
   const trials = [record(low.trial.key, -2), record(best.trial.key, -1), record(high.trial.key, -3)]
   const found = buildSweepTable(plan, new Map([...trials, record(best.runs[0].key, -0.5)]))
   expect(found).toMatchObject([
-    { tuned: { learningRate: 0.3 }, accuracy: { mean: 0 }, r2: { mean: -0.5 } },
+    { tuned: { learningRate: 0.3 }, accuracy: { mean: -0.5 }, r2: { mean: -0.5 } },
   ])
+  expect(runRecordSchema.shape.accuracy.parse(trials[0][1].accuracy)?.averaged).toBe(-2)
   expect(formatSweepTable(found)).toMatch(/R² of the averaged model.*-50\.0 %/s)
 })
 
