@@ -25,6 +25,7 @@ import { getFieldFlag, resolveDraft, toDraft } from '../../library/index.ts'
 import { type Extras, findInExtras, type RunStart, type UserDataFiles } from '../extras.ts'
 import { refuseChangesToResumedRun, resolveFlags } from '../flags/config-flags.ts'
 import { createProgressLine } from '../system/progress.ts'
+import { refuseLeakedTests } from './leaked-tests.ts'
 import { adaptToLongerRun, applyRequestedLength, lengthFlags } from './longer-run.ts'
 import type { RunSettings } from './types.ts'
 
@@ -61,6 +62,7 @@ export async function resolveRunSettings(
   // makes the responsible extra throw an error that says what it expects.
   if (!userFiles && !getDataTraits(run.config).isLoadable)
     await findData({ dataset: run.config.dataset }, {})
+  if (!checkpoint) refuseLeakedTests(run, start.parentModel)
   if (start.parentModel) run.notes.push(...listParentModelNotes(start.parentModel, run.config))
   run.notes.push(...(findMoreNotes?.(run.config) ?? []))
   if (!flags.dryRun || flags.json) for (const note of run.notes) print(note)

@@ -210,7 +210,7 @@ it('shards may overlap, and a test split gives the personalized accuracy', {
   )
   const asShard = await loadShard(
     shapes10,
-    await getRunPartition(shapes10, resolveConfig(own([splits[1].test])).config),
+    await getRunPartition(shapes10, resolveConfig(own([[200, 201]])).config),
     0,
   )
   expect(await loadTestSplit(shapes10, config, 1)).toEqual(asShard)
@@ -221,7 +221,7 @@ it('shards may overlap, and a test split gives the personalized accuracy', {
     backend: await getTargetBackend('simd'),
     onEvent(event) {
       if ('personalizedAccuracy' in event)
-        right.push(Number(event.personalizedAccuracy) * splits[event.rank].test.length)
+        right.push(Number(event.personalizedAccuracy) * [7, 2][event.rank])
     },
   })
   expect(right.some(Boolean)).toBe(true)

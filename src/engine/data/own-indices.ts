@@ -34,11 +34,14 @@ export interface OwnIndices {
   text: string
   /** The training indices by rank, each list in the order in which it was written. */
   shards: readonly (readonly number[])[]
-  /** The test indices by rank. Absent if workers have no test splits of their own. */
+  /**
+   * The test indices by rank, without those that a worker trains on. Absent if workers have no test
+   * splits of their own.
+   */
   tests?: readonly (readonly number[])[]
   /** The number of indices that are in several shards. */
   sharedCount: number
-  /** The number of test indices that are also in a training shard. */
+  /** The number of test indices that were left out, because they are in a training shard. */
   leakedCount: number
   /** The total number of training indices. */
   count: number
@@ -124,7 +127,7 @@ function validateShards(entries: unknown[]): OwnIndices {
   return {
     text,
     shards,
-    tests,
+    tests: tests?.map((indices) => indices.filter((index) => !seenIndices.has(index))),
     count: trainIndices.length,
     end,
     sharedCount: sharedIndices.size,

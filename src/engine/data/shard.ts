@@ -178,7 +178,7 @@ export async function loadTestSplit(
   rank: number,
 ): Promise<Examples | undefined> {
   const ownIndices = getOwnIndices(settings)
-  if (!ownIndices?.tests) return undefined
+  if (!ownIndices?.tests?.[rank]?.length) return undefined
   // The split is loaded as the only shard of a partition.
   const partition = await partitionByIndices(
     dataset,

@@ -171,7 +171,7 @@ export const dataConstraints: Constraint[] = [
     return [
       sharedCount && `the shards overlap: ${sharedCount} indices are in several of them`,
       leakedCount &&
-        `${leakedCount} test indices are also learned from, so results on them are too good`,
+        `${leakedCount} test indices are also learned from, so they are left out of the test splits`,
       testSplits &&
         ignoresTestSplits &&
         'with clients or embeddings, the test splits are only kept out of training',
