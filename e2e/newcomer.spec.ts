@@ -114,7 +114,10 @@ test('a first visitor starts a race, and the next visit begins with it; others w
     await expect(page.getByRole('button', { name: 'Train in 2 tabs' })).toBeVisible()
   await first.close()
 
+  const alphaSlider = second.getByRole('slider', { name: /^Dirichlet α/ })
+  await alphaSlider.press('Home')
   await second.reload()
+  await expect(alphaSlider).toHaveAttribute('aria-valuetext', '100')
   await toy(second).click()
   await second.getByRole('dialog').getByRole('slider').press('ArrowRight')
   await second.getByRole('button', { name: 'Start' }).click()
@@ -126,6 +129,7 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   await second.keyboard.press('Escape')
   await second.getByRole('button', { name: 'Lab', exact: true }).click()
   await expect(second.getByRole('group', { name: /^Test accuracy/ })).toBeVisible()
+  await expect(second.getByRole('textbox', { name: 'Dirichlet α' })).toHaveValue('100')
   await second.getByRole('button', { name: 'First screen' }).click()
   const { run } = await tab.state()
   // The page is gone before the run can be stored.

@@ -1,10 +1,14 @@
 /*
  * Holds what the user has chosen on the start page. Tabs of the same browser that are in the same
  * room (a group of tabs that train together) synchronize it, so that they all preview and start the
- * same run.
+ * same run. Its α is also that of the dashboard's form.
  */
 
 import { create } from 'zustand'
+import { resolveDraftConfig } from '../../library/index.ts'
+import { TabMemory } from '../base/tab-memory.ts'
+import { setField } from '../lab/page-actions.ts'
+import { isInitialDraft } from '../lab/run/first-settings.ts'
 import { useLab } from '../lab/store.ts'
 import { type MainJobChoice, MEASURED_ALPHA } from './main-job-runs.ts'
 
@@ -29,7 +33,7 @@ export function changeSharedChoice(changes: Partial<MainJobChoice>): void {
   send({ type: 'choice', choice: useSharedChoice.getState() })
 }
 
-/** Takes over what the other tabs have chosen, and follows them from now on. */
+/** Takes over what the other tabs have chosen, unless this one has a choice, and follows them. */
 export function followSharedChoice(): void {
   if (channel) return
   const { name, secret } = useLab.getState().room
@@ -39,5 +43,34 @@ export function followSharedChoice(): void {
     if (message.type === 'choice') useSharedChoice.setState(message.choice)
     else if (choice !== initialChoice) send({ type: 'choice', choice })
   }
-  send({ type: 'ask' })
+  const ownChoice = useSharedChoice.getState()
+  send(ownChoice === initialChoice ? { type: 'ask' } : { type: 'choice', choice: ownChoice })
+}
+
+/** The choice while the start page is on screen. Once that is left, the form has the newer α. */
+const rememberedChoice = new TabMemory<MainJobChoice>('startPage')
+
+const copyAlphaToForm = () => setField('alpha', String(useSharedChoice.getState().alpha))
+
+/**
+ * Begins with the choice from before a reload, or else with the α that the user has put into the
+ * form. Until the returned function is called, remembers the choice and copies its α to the form.
+ */
+export function syncChoiceWithForm(): () => void {
+  const choiceBeforeReload = rememberedChoice.get()
+  const { draft, lesson } = useLab.getState()
+  if (choiceBeforeReload) {
+    useSharedChoice.setState(choiceBeforeReload)
+    if (choiceBeforeReload.alpha !== MEASURED_ALPHA || 'alpha' in draft) copyAlphaToForm()
+  } else if ('alpha' in draft && !isInitialDraft(draft) && !lesson)
+    changeSharedChoice({ alpha: resolveDraftConfig(draft).alpha })
+  if (useSharedChoice.getState() !== initialChoice) rememberedChoice.set(useSharedChoice.getState())
+  const unsubscribe = useSharedChoice.subscribe((choice, previousChoice) => {
+    rememberedChoice.set(choice)
+    if (choice.alpha !== previousChoice.alpha) copyAlphaToForm()
+  })
+  return () => {
+    unsubscribe()
+    rememberedChoice.set(undefined)
+  }
 }

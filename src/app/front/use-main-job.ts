@@ -15,7 +15,12 @@ import { requestDataset } from '../lab/run/data-sets.ts'
 import { listAvailableTabs } from '../lab/run/sibling-tabs.ts'
 import { useLab } from '../lab/store.ts'
 import { createMainJobDraft, type MainJobChoice, MEASURED_ALPHA } from './main-job-runs.ts'
-import { changeSharedChoice, followSharedChoice, useSharedChoice } from './shared-choice.ts'
+import {
+  changeSharedChoice,
+  followSharedChoice,
+  syncChoiceWithForm,
+  useSharedChoice,
+} from './shared-choice.ts'
 import { mainJobTexts as texts } from './texts.ts'
 
 /**
@@ -34,6 +39,7 @@ export function useMainJob() {
   const room = useLab((state) => state.room)
   const datasets = useLab((state) => state.datasets)
   const sharedChoice = useSharedChoice()
+  useEffect(syncChoiceWithForm, [])
   useEffect(followSharedChoice, [])
   const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
 

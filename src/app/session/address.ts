@@ -50,6 +50,10 @@ export const readInvalidFields = (): Draft =>
     fieldByPath.has(path),
   )
 
+/** Returns the screen that the page showed before it was reloaded, if that is known. */
+export const readEntryScreen = (): ScreenName | undefined =>
+  (history.state as HistoryEntryState | null)?.screen
+
 /** @param tabCount the number of tabs in the page's URL */
 export function readRunTabs(tabCount: number | null): RunTabs | null {
   const isRequired = !(history.state as HistoryEntryState | null)?.hasOwnTabCount
@@ -151,8 +155,7 @@ export function syncUrlWithStore({ room, secret }: RoomAddress, home: RoomAddres
     // changed.
     if (entryRoom.room !== currentRoom.name || entryRoom.secret !== currentRoom.secret)
       return location.reload()
-    const entryScreen = (history.state as HistoryEntryState | null)?.screen ?? 'dashboard'
-    const screen = isPaperUrl(address) ? 'papers' : entryScreen
+    const screen = isPaperUrl(address) ? 'papers' : (readEntryScreen() ?? 'dashboard')
     // If only the screen differs, the form is left alone. Restoring it from the URL would lose the
     // initial settings, which are not written there.
     const isSameAddress =

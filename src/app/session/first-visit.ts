@@ -24,6 +24,7 @@ import {
 import { isRaceConfig } from '../lab/run/race.ts'
 import { addToLog, hasExtraBegun, isUserDataScreen, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
+import { readEntryScreen } from './address.ts'
 import { isPaperUrl, showLinkedPaper } from './paper-address.ts'
 
 /** Set once this browser has trained. */
@@ -48,14 +49,15 @@ export const shouldScriptSimulate = ({
 
 /**
  * Chooses the first thing to show:
- * - A reloaded tab shows the run that it showed before.
+ * - A reloaded tab shows the start page or the run that it showed before.
  * - With a plain URL, a returning user sees their last run.
  * - A user who has never trained sees the start page ('front'), and an example on the dashboard.
  * If the browser is slow to list its stored runs, the page opens without them. It shows the last
  * run once they are listed, unless the user has started something by then.
  */
 export async function showInitialScreen(pageUrl: URL): Promise<void> {
-  if (isStartPageUrl(pageUrl)) showScreen('front')
+  const screenBeforeReload = readEntryScreen()
+  if (isStartPageUrl(pageUrl) || screenBeforeReload === 'front') showScreen('front')
   showLinkedPaper(pageUrl)
   useLab.subscribe(({ screen, room }) => {
     if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
@@ -101,7 +103,8 @@ export async function showInitialScreen(pageUrl: URL): Promise<void> {
   isLaterVisit = hasTrained || initialRuns?.newestRun !== undefined
   if (isLaterVisit) return
   // A browser that stores nothing would show the start page at each visit.
-  if (canStoreData() && !isPaperUrl(pageUrl)) showScreen('front')
+  if (canStoreData() && !isPaperUrl(pageUrl) && screenBeforeReload !== 'dashboard')
+    showScreen('front')
   showExampleOnDashboard()
 }
 
@@ -166,9 +169,9 @@ function reopenRecording(storedRun: ArchivedRun, { onlyIfAlone }: { onlyIfAlone:
         const hasSomethingBegun = run || isUserDataScreen(screen) || lesson || hasExtraBegun(state)
         if (hasSomethingBegun || (onlyIfAlone && room.tabs.length > 1)) return
         openReplay(storedRun, metrics, insight, 'own run')
-        // The view stays, so that a user who is editing an update rule, or came with a link to one,
-        // still sees it.
-        useLab.setState({ view, runIdAtLastEdit: storedRun.id })
+        // The screen and the view stay, so that a user who is on the start page or is editing an
+        // update rule still sees that.
+        useLab.setState({ screen, view, runIdAtLastEdit: storedRun.id })
         if (onlyIfAlone) closeRecordingWhenTabJoins()
       },
       // A run that cannot be read is reported in the list of runs, not here.
