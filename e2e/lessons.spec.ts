@@ -56,6 +56,9 @@ test('a lesson is found in the list, gone through with real runs, reloaded in be
   await expect(page).toHaveURL(/step=3/)
   await page.reload()
   await expect(panel.getByText('Step 3 of 4', { exact: true })).toBeVisible()
+  await expect(page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem')).toHaveText(
+    [/^A.*Local/, /^B/],
+  )
   await expect.poll(() => tab.memberCount()).toBe(1)
   const torusButton = panel.getByRole('button', { name: 'Bend the ring into a torus' })
   await expect(torusButton).toHaveAttribute('aria-pressed', 'true')
@@ -148,6 +151,22 @@ test('a teacher writes a lesson in the dashboard, and its link opens it elsewher
   await step.getByRole('textbox', { name: 'Text on button 2' }).fill('Skewed')
   await composer.getByRole('textbox', { name: /^Conclusion/ }).fill('Even shards teach more.')
   await expect(composer.getByText(/The link has [\d,]+ characters/)).toBeVisible()
+
+  // Another tab follows the draft, and begins a second one without harm to the first.
+  const otherTab = await page.context().newPage()
+  await otherTab.goto(`${server.url}?simulated=true`)
+  await otherTab.getByRole('button', { name: 'Lessons' }).click()
+  await otherTab.getByRole('menuitem', { name: 'Share as lesson…' }).click()
+  await expect(otherTab.getByRole('textbox', { name: /^Conclusion/ })).toHaveValue(/^Even shards/)
+  await otherTab.getByRole('textbox', { name: 'In one sentence' }).fill('From another tab')
+  await expect(composer.getByRole('textbox', { name: 'In one sentence' })).toHaveValue(/^From/)
+  await otherTab.getByLabel('Begin with').selectOption({ label: labelSkewLesson.title })
+  await expect(composer.getByRole('option', { name: /^Your draft: Label skew/ })).toBeAttached()
+  await otherTab.close()
+  await page.reload()
+  await expect(composer.getByRole('textbox', { name: 'Title of the lesson' })).toHaveValue(
+    'Three workers',
+  )
 
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await composer.getByRole('button', { name: 'Copy lesson link' }).click()

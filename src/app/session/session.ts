@@ -53,6 +53,7 @@ import { syncClassLesson } from '../lessons/follow-class.ts'
 import { readInvalidFields, readRunTabs, setRoomInUrl, syncUrlWithStore } from './address.ts'
 import { logPageEvents } from './event-log.ts'
 import { showInitialScreen } from './first-visit.ts'
+import { keepLessonRunsAcrossReloads } from './lesson-runs.ts'
 import { syncPageTitle } from './page-title.ts'
 import { keepScreenOn } from './screen-lock.ts'
 import { loadSettings } from './settings.ts'
@@ -81,6 +82,7 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   await showInitialScreen(address)
   // The list of runs may be long, so the first screen does not wait for it.
   void watchStoredRuns()
+  keepLessonRunsAcrossReloads()
 
   const trainingThread = startTrainingThread(() => tab)
   const datasetsUrl = new URL('datasets/', address).href

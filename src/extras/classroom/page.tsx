@@ -12,7 +12,7 @@ import { lazyExport, waitForState } from '../../app/api/lab.ts'
 import { getLessonStep, isAssignment } from '../../app/api/lessons.ts'
 import { HeaderCodeButton, LeadClassButton } from './class/ClassDialog.tsx'
 import { initializeClass, isPupilIn, isTeacherIn } from './class/classes.ts'
-import { openComposer } from './composer/open-composer.ts'
+import { keepComposerOpenAcrossReloads, openComposer } from './composer/open-composer.ts'
 
 declare module '../../app/lab/page-state.ts' {
   interface Screens {
@@ -121,6 +121,7 @@ export const classroomPage: PageExtra = {
   ],
   /** While this holds, runs that other people start leave this tab out. */
   isOccupied: ({ composing, view }) => composing || view === 'assignment',
+  beforeRoom: keepComposerOpenAcrossReloads,
   start({ tab, actions }) {
     if (isEmbedded) return
     initializeClass(actions)

@@ -89,7 +89,7 @@ export function SaveCard({ position, rows, results }: Props) {
         <Button variant="default" leftSection={<EyeIcon size={14} />} onClick={preview}>
           {texts.preview}
         </Button>
-        <button type="button" className="plain" onClick={() => clearStudentData(lesson)}>
+        <button type="button" className="plain" onClick={() => void clearStudentData(lesson)}>
           {texts.forget}
         </button>
       </Group>

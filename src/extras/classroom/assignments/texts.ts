@@ -10,6 +10,8 @@ const formatRunCount = (count: number) => `${formatCount(count)} ${count === 1 ?
 export const handInTexts = {
   questions: 'Questions',
   answerHint: 'This browser keeps what you write. Hand it in from “Assignment”, beside the charts.',
+  answersItem: (title: string) => `Answers to “${title}”`,
+  nameItem: 'The student’s name',
   table: {
     title: 'Runs of this assignment',
     help: 'Each row is one run of the lesson, with simulated workers in this tab. The same row gives the same model on every computer, to the last bit, so it does not matter where you run it.',

@@ -10,13 +10,12 @@ import {
   Divider,
   Group,
   MultiSelect,
-  NativeSelect,
   Stack,
   Textarea,
   TextInput,
 } from '@mantine/core'
 import { ArrowDownIcon, ArrowUpIcon, LinkIcon } from 'lucide-react'
-import { useEffect, useId, useRef } from 'react'
+import { use, useEffect, useId, useRef } from 'react'
 import { getFieldLabel } from '../../../app/api/base.ts'
 import {
   checkRunDraft,
@@ -34,7 +33,6 @@ import {
   encodeLesson,
   type Lesson,
   LessonError,
-  listLessons,
   openLesson,
   parseLesson,
 } from '../../../app/api/lessons.ts'
@@ -49,15 +47,15 @@ import {
   type Composition,
   changeComposition,
   changeStep,
-  clearComposition,
   closeComposer,
   createComposedStep,
   moveStep,
   removeStep,
-  startCompositionFrom,
   toLessonInput,
   useComposition,
 } from './composition.ts'
+import { DraftSelect } from './DraftSelect.tsx'
+import { openInitialDraft, startDraft } from './drafts.ts'
 import { saveLesson } from './lesson-file.ts'
 import { composerTexts } from './texts.ts'
 
@@ -66,6 +64,7 @@ const texts = composerTexts
 const MAX_RUNS_PER_STEP = 6
 
 export function LessonComposer() {
+  use(openInitialDraft())
   const isComposing = useLab((state) => state.composing)
   const composition = useComposition()
   const formConfig = useFormConfig()
@@ -103,7 +102,7 @@ export function LessonComposer() {
         </button>
       </header>
       <p className="dim">{texts.help}</p>
-      <TemplateSelect />
+      <DraftSelect />
       <TextInput
         label={texts.lessonTitle}
         value={title}
@@ -143,29 +142,6 @@ export function LessonComposer() {
       />
       {steps.length > 0 && <ShareSection composition={composition} />}
     </section>
-  )
-}
-
-/** Lets the teacher start from an existing lesson: the one that is open, or a built-in one. */
-function TemplateSelect() {
-  // The store's `lesson` holds the lesson that is open together with its current step, or null.
-  const shownLesson = useLab(({ lesson }) => lesson)
-  // Only a lesson that came from a link or a file has a `code`: its encoded content.
-  const customLessons = shownLesson?.code ? [shownLesson.lesson] : []
-  const lessons = [...customLessons, ...listLessons()]
-  const startFrom = (lesson: Lesson | undefined) => lesson && startCompositionFrom(lesson)
-  return (
-    <NativeSelect
-      label={texts.beginWith}
-      value=""
-      data={[
-        { value: '', label: texts.choose },
-        ...lessons.map(({ title }, i) => ({ value: String(i), label: title })),
-      ]}
-      onChange={({ currentTarget }) =>
-        currentTarget.value !== '' && startFrom(lessons[Number(currentTarget.value)])
-      }
-    />
   )
 }
 
@@ -356,7 +332,7 @@ function ShareSection({ composition }: { composition: Composition }) {
       <Button variant="default" onClick={() => tryLesson(lesson, encodedLesson)}>
         {texts.tryLesson}
       </Button>
-      <Button variant="subtle" color="gray" onClick={clearComposition}>
+      <Button variant="subtle" color="gray" onClick={() => startDraft()}>
         {texts.clear}
       </Button>
       <p className="dim">{texts.linkLength(buildLink().length)}</p>

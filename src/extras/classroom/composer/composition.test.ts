@@ -1,11 +1,17 @@
 // @module-tag long
 
-import { expect, it, vi } from 'vitest'
-import { browserStorage } from '../../../app/base/storage.ts'
+import { expect, it } from 'vitest'
 import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'
 import { listTrialConfigs } from '../../../app/lab/lessons/schema.ts'
 import { CONFIG_VERSION, parseRunConfig } from '../../../engine/index.ts'
-import { type Composition, moveStep, toLessonInput, useComposition } from './composition.ts'
+import {
+  type Composition,
+  moveStep,
+  readStoredComposition,
+  toLessonInput,
+  toStoredComposition,
+  useComposition,
+} from './composition.ts'
 
 const step = {
   key: '1',
@@ -83,38 +89,17 @@ it('asks for what is missing', () => {
   ).toThrow(/steps\.0\.trials\.0\.label/)
 })
 
-it('is kept by the browser', async () => {
-  useComposition.setState(composition)
-  const kept = browserStorage.getItem('tabswarm-lesson') ?? expect.fail()
-  useComposition.setState({ title: '', steps: [] })
-  browserStorage.setItem('tabswarm-lesson', kept)
-  await useComposition.persist.rehydrate()
-  expect(useComposition.getState()).toEqual(composition)
+it('is read as it was stored', () => {
+  expect(readStoredComposition(toStoredComposition(composition))).toEqual(composition)
 })
 
-it('gets today’s names and trainer if an earlier release has stored it', async () => {
+it('gets today’s names and trainer, and questions, if an earlier release has stored it', () => {
   const config = { version: 6, shift: 'blur', optimizer: { id: 'adamw' } }
-  const steps = [{ ...step, runs: [{ label: '', config }] }]
-  const state = { ...composition, controls: ['shift', 'trainerVersion'], steps }
-  browserStorage.setItem('tabswarm-lesson', JSON.stringify({ state, version: 0 }))
-  await useComposition.persist.rehydrate()
-  const migrated = useComposition.getState()
+  const steps = [{ ...step, questions: undefined, runs: [{ label: '', config }] }]
+  const stored = { ...composition, controls: ['shift', 'trainerVersion'], steps }
+  const migrated = readStoredComposition(JSON.parse(JSON.stringify(stored)))
   expect(migrated.controls).toEqual(['featureSkew'])
+  expect(migrated.steps[0].questions).toBe('')
   expect(migrated.steps[0].runs[0].config).toMatchObject({ featureSkew: 'blur' })
   expect(migrated.steps[0].runs[0].config).not.toHaveProperty('earlierTrainer')
-})
-
-it('is still there after a reload, also if an earlier release has stored it, which had no questions', async () => {
-  const steps = composition.steps.map(({ questions: _, ...step }) => step)
-  const stored = JSON.stringify({ state: { ...composition, steps }, version: 0 })
-  vi.stubGlobal('localStorage', {
-    getItem: (key: string) => (key === 'tabswarm-lesson' ? stored : null),
-  })
-  vi.resetModules()
-  const reloaded = await import('./composition.ts')
-  vi.unstubAllGlobals()
-  expect(reloaded.useComposition.getState()).toMatchObject({
-    title: composition.title,
-    steps: [{ questions: '' }, { questions: '' }],
-  })
 })

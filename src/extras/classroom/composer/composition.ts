@@ -1,16 +1,14 @@
 /*
  * A *composition* is a lesson that a teacher is writing, in the form in which the composer edits
  * it: plain texts, and a complete configuration for each *run* (a button of a step). This file
- * stores it, and converts it to and from a lesson. There, runs are called *trials*, and a step and
+ * changes it, and converts it to and from a lesson. There, runs are called *trials*, and a step and
  * its trials hold only the settings that differ.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
-import { createJSONStorage, persist } from 'zustand/middleware'
 import type { ViewName } from '../../../app/api/base.ts'
-import { browserStorage } from '../../../app/api/base.ts'
-import { changeWithUndo, removeWithUndo, useLab } from '../../../app/api/lab.ts'
+import { removeWithUndo, useLab } from '../../../app/api/lab.ts'
 import {
   type ControlName,
   type Lesson,
@@ -75,7 +73,7 @@ export interface Composition {
   steps: ComposedStep[]
 }
 
-const EMPTY_COMPOSITION: Composition = {
+export const EMPTY_COMPOSITION: Composition = {
   title: '',
   summary: '',
   audience: undefined,
@@ -85,21 +83,11 @@ const EMPTY_COMPOSITION: Composition = {
   steps: [],
 }
 
-/**
- * The lesson being written. The browser stores it, so that a reload loses nothing. It is loaded
- * while this module is evaluated, so the helpers for that must be hoisted `function` declarations.
- */
-export const useComposition = create<Composition>()(
-  persist(() => EMPTY_COMPOSITION, {
-    name: 'tabswarm-lesson',
-    storage: createJSONStorage(() => browserStorage),
-    partialize: (composition) => mapConfigs(composition, toStoredConfig),
-    merge: (storedComposition, composition) => ({
-      ...composition,
-      ...migrateComposition(storedComposition as Composition),
-    }),
-  }),
-)
+/** The lesson in the composer. drafts.ts saves it. */
+export const useComposition = create<Composition>()(() => EMPTY_COMPOSITION)
+
+export const toStoredComposition = (composition: Composition): Composition =>
+  mapConfigs(composition, toStoredConfig)
 
 function mapConfigs(
   composition: Composition,
@@ -113,8 +101,9 @@ function mapConfigs(
 }
 
 /** Migrates what any release has stored. The steps of the first releases have no questions. */
-function migrateComposition(stored: Composition): Composition {
+export function readStoredComposition(stored: Composition): Composition {
   return {
+    ...EMPTY_COMPOSITION,
     ...stored,
     controls: migrateSettingNames(stored.controls) as ControlName[],
     steps: mapConfigs(stored, readSettings).steps.map((step) => ({
@@ -134,10 +123,6 @@ export const createComposedStep = (step: Omit<ComposedStep, 'key'>): ComposedSte
   ...step,
   key: bytesToHex(randomBytes(8)),
 })
-
-/** Takes a lesson as the beginning of a new one. Can be undone. */
-export const startCompositionFrom = (lesson: Lesson): void =>
-  changeWithUndo(useComposition, toComposition(lesson), composerTexts.templateLoaded(lesson.title))
 
 /** The reverse of `toLessonInput`. */
 export const toComposition = (lesson: Lesson): Composition => ({
@@ -186,9 +171,6 @@ export const toComposition = (lesson: Lesson): Composition => ({
     })
   }),
 })
-
-export const clearComposition = (): void =>
-  changeWithUndo(useComposition, EMPTY_COMPOSITION, composerTexts.cleared)
 
 export const changeComposition = (changes: Partial<Composition>): void =>
   void useComposition.setState(changes)

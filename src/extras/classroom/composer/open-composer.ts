@@ -1,3 +1,13 @@
+import { TabMemory } from '../../../app/api/base.ts'
 import { useLab } from '../../../app/api/lab.ts'
 
+const isComposerOpen = new TabMemory<boolean>('composing')
+
 export const openComposer = () => useLab.setState({ composing: true, area: 'run' })
+
+export function keepComposerOpenAcrossReloads(): void {
+  if (isComposerOpen.get()) openComposer()
+  useLab.subscribe(({ composing }, previousState) => {
+    if (composing !== previousState.composing) isComposerOpen.set(composing)
+  })
+}

@@ -28,6 +28,8 @@ export const composerTexts = {
     'One in each line. With questions, the lesson is an assignment: students hand in their answers with a table of all runs. These use the processor, whose results are the same on every computer',
   beginWith: 'Begin with',
   choose: 'Choose a lesson to change…',
+  draft: (title: string, date: string) => `Your draft: ${title} (${date})`,
+  untitled: 'Lesson without a title',
   templateLoaded: (title: string) => `“${title}” is in the composer.`,
   showInForm: 'Show in form',
   takeFromForm: 'Take from form',
@@ -45,6 +47,6 @@ export const composerTexts = {
   saveHint: 'To open it, drop the file onto the lab',
   tryLesson: 'Try it',
   clear: 'Start over',
-  cleared: 'The composer is empty again.',
+  cleared: 'The composer is empty again. Your draft stays under “Begin with”.',
   linkLength: (characters: number) => `The link has ${formatCount(characters)} characters.`,
 }
