@@ -69,7 +69,10 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
   const { page } = tab
   await page.getByRole('tab', { name: 'Runs' }).click()
   await page.locator('input[type=file][accept*=onnx]').setInputFiles(model)
+  await expect(page).toHaveURL(/gray-binary/)
+  await page.reload()
   await expect(page.getByText(/matches PyTorch/)).toBeVisible()
+  await page.getByRole('tab', { name: 'Runs' }).click()
   await page.locator('input[type=file][accept*=onnx]').setInputFiles(data)
   await expect(page.getByText(/Added 30 pictures of 0/)).toBeVisible()
   await page.getByRole('button', { name: 'Lab', exact: true }).click()
@@ -79,6 +82,15 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
     (await summaryOf('simulate', ...own, '--workers', '2')).parametersSha256,
   )
   expect(tab.problems).toEqual([])
+
+  // A link has only the name of the model, which may mean another file than the saved one.
+  const link = new URL(page.url())
+  link.hash = 'room=elsewhere'
+  const otherTab = await page.context().newPage()
+  await otherTab.goto(link.href)
+  await expect(otherTab.getByText(/open "gray-binary.onnx" again/).first()).toBeVisible()
+  await otherTab.getByRole('button', { name: 'Use it' }).click()
+  await expect(otherTab.getByText(/matches PyTorch/)).toBeVisible()
 })
 
 test('a PyTorch model trains to the same weights from the form, in lab run, in the simulator and in a sweep @slow', async ({

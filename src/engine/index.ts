@@ -267,6 +267,7 @@ export {
   normalizations,
   type OriginalTensor,
   readLayerGraph,
+  readStrippedGraph,
   stripGraphSteps,
 } from './models/imported.ts'
 export { buildModel, type ModelName, modelNames } from './models/index.ts'

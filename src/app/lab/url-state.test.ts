@@ -16,6 +16,16 @@ describe('parseUrl', () => {
     ])
   })
 
+  it('keeps the name of an imported model, so that no other layers train in its place', () => {
+    const layers = '{"file":"model.onnx","normalization":"dataset"}'
+    const state = parseUrl(
+      new URL(`?${new URLSearchParams({ model: 'own-layers', layers })}`, base),
+    )
+    expect(state.draft).toEqual({ model: 'own-layers', layers })
+    expect(checkDraft(state.draft).config).toBeNull()
+    expect(writeUrl(base, state).searchParams.get('layers')).toBe(layers)
+  })
+
   it('reads short names like paths, and says if noise would not be added', () => {
     const read = (query: string) => parseUrl(new URL(`?v=6&${query}`, base))
     const standard = read(

@@ -18,6 +18,7 @@ import {
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   migrateSettings,
+  readStrippedGraph,
   type SettingValues,
   stripGraphSteps,
   toSettingName,
@@ -219,7 +220,12 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
 }
 
 function removeInvalidFields(draft: Draft, problems: ConfigIssue[]): Draft {
-  const issues = resolveDraft(draft).issues.filter(({ field }) => field in draft)
+  // The name of an imported model stays, so that the form asks for its file. Without it, the default
+  // layers would train in its place.
+  const isMissingModel = (field: string) => field === 'layers' && readStrippedGraph(draft.layers)
+  const issues = resolveDraft(draft).issues.filter(
+    ({ field }) => field in draft && !isMissingModel(field),
+  )
   problems.push(...issues)
   return issues.length === 0
     ? draft

@@ -179,11 +179,25 @@ export function readLayerGraph(json = ''): LayerGraph {
   )
 }
 
+const linkedGraphSchema = graphSchema
+  .pick({ file: true, input: true, normalization: true })
+  .partial({ input: true, normalization: true })
+  .strict()
+
 /**
- * Cuts a graph's JSON down to its first fields, the file's name and the input shape, which fit into
- * a link.
+ * Cuts a graph's JSON down to its first fields, which fit into a link: the file's name, the input
+ * shape and the normalization.
  */
-export const stripGraphSteps = (json: string): string => json.replace(/,"normalization":.*/s, '}')
+export const stripGraphSteps = (json: string): string => json.replace(/,"steps":.*/s, '}')
+
+/** Reads what a link has of an imported model. Returns undefined for any other `layers`. */
+export function readStrippedGraph(layers: unknown): z.output<typeof linkedGraphSchema> | undefined {
+  try {
+    return linkedGraphSchema.safeParse(JSON.parse(String(layers))).data
+  } catch {
+    return undefined
+  }
+}
 
 /** Lists each tensor once, in the order in which their values are stored and sent. */
 export const listGraphTensors = ({

@@ -1,18 +1,25 @@
 /*
  * Keeps the ONNX model that the user has opened on this page. Its layer graph goes into the
- * settings form, and its weights stay here until a run hands them to its workers.
+ * settings form, and its weights stay here until a run hands them to its workers. After a reload,
+ * the address has only the file's name, and the model comes from the database.
  */
 
 import { create } from 'zustand'
 import type { LaunchRequest } from '../../../app/api/lab.ts'
-import { addToLog, leaveStartPage, setField } from '../../../app/api/lab.ts'
+import { addToLog, leaveStartPage, logErrors, setField, useLab } from '../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../app/api/threads.ts'
 import { buildImportedModel, createWorkersFromModel, type Tab } from '../../../cluster/index.ts'
-import { getErrorMessage, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
+import {
+  getErrorMessage,
+  parseRunConfig,
+  readLayerGraph,
+  readStrippedGraph,
+} from '../../../engine/index.ts'
 import { type OnnxImport, parseNormalization, toOnnxImport } from '../import/index.ts'
 import type { ParsedOnnxModel } from '../import/read-model.ts'
-import { getWeightsRelay } from '../room/weights-relay.ts'
+import { getWeightsRelay, type ImportedWeights } from '../room/weights-relay.ts'
 import type { jobs } from './jobs.ts'
+import { findSavedNetwork, loadOwnNetwork, saveOwnNetwork } from './saved-networks.ts'
 import { importTexts } from './texts.ts'
 
 export const useOpenedModel = create<{ parsedModel: ParsedOnnxModel | null }>()(() => ({
@@ -21,6 +28,45 @@ export const useOpenedModel = create<{ parsedModel: ParsedOnnxModel | null }>()(
 
 /** The settings and weights (`values`) that follow from the opened model. */
 let openedImport: OnnxImport | null = null
+
+function setOpenedModel(parsedModel: ParsedOnnxModel): OnnxImport {
+  openedImport = toOnnxImport(parsedModel)
+  useOpenedModel.setState({ parsedModel })
+  return openedImport
+}
+
+/** Opens the model that this tab had before a reload, unless it has one by now. */
+export async function restoreOpenedModel(): Promise<void> {
+  const network = openedImport ? undefined : await loadOwnNetwork()
+  if (network && !openedImport) setOpenedModel(network)
+}
+
+/**
+ * Gives the form the graph of the model that the page's address names, if this tab has opened it. A
+ * model that another tab has saved under this name is only offered, because the link may mean
+ * another file.
+ */
+export async function completeLinkedModel(): Promise<void> {
+  await restoreOpenedModel()
+  const linkedGraph = readStrippedGraph(useLab.getState().draft.layers)
+  if (!linkedGraph) return
+  const { file, normalization = 'dataset' } = linkedGraph
+  const showInForm = ({ graph }: ParsedOnnxModel) =>
+    setField('layers', JSON.stringify({ ...graph, normalization }))
+  const { parsedModel } = useOpenedModel.getState()
+  if (parsedModel?.graph.file === file) return showInForm(parsedModel)
+  const savedNetwork = await findSavedNetwork(file)
+  if (!savedNetwork) return
+  const openSavedNetwork = async () => {
+    setOpenedModel(savedNetwork)
+    await saveOwnNetwork(savedNetwork)
+    showInForm(savedNetwork)
+  }
+  addToLog('info', importTexts.hasSaved(file), {
+    label: importTexts.useSaved,
+    onClick: () => logErrors(openSavedNetwork),
+  })
+}
 
 /**
  * Returns the opened model if its file has the name at the end of this path, as a sweep file gives
@@ -53,9 +99,9 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
     const parsedModel = await connectJobGroup<typeof jobs>('models').inThread((jobs) =>
       jobs.readModel(file, files),
     )
-    openedImport = toOnnxImport(parsedModel)
-    useOpenedModel.setState({ parsedModel })
-    for (const [path, value] of Object.entries(openedImport.settings)) setField(path, value)
+    await saveOwnNetwork(parsedModel)
+    const { settings } = setOpenedModel(parsedModel)
+    for (const [path, value] of Object.entries(settings)) setField(path, value)
     leaveStartPage()
     addToLog('info', importTexts.opened(file.name))
   } catch (error) {
@@ -70,33 +116,52 @@ function isSameModel(layersJsonA: string | undefined, layersJsonB: string | unde
   return toComparableJson(layersJsonA) === toComparableJson(layersJsonB)
 }
 
+const toWeights = ({ settings, detectedValues, values }: OnnxImport) => ({
+  ...settings,
+  ...detectedValues,
+  values,
+})
+
 /**
- * Lets a run of an imported model begin with its weights: those of the file, or else those of the
- * room's last such run.
+ * Returns the weights for a layer graph: those of the opened file, or else those of the room's last
+ * such run, or else those of the newest saved network with this graph.
  */
-export function addImportedWeights(launchRequest: LaunchRequest, tab: Tab): LaunchRequest {
-  const requestedConfig = launchRequest.config
-  const relay = getWeightsRelay(tab)
-  const openedWeights = openedImport && {
-    ...openedImport.settings,
-    ...openedImport.detectedValues,
-    values: openedImport.values,
-  }
-  const weights = [openedWeights, relay.cachedWeights].find(
-    (candidate) => candidate && isSameModel(candidate.layers, requestedConfig.layers),
+async function findWeights(layers: string | undefined, tab: Tab): Promise<ImportedWeights | null> {
+  await restoreOpenedModel()
+  const weights = [
+    openedImport && toWeights(openedImport),
+    getWeightsRelay(tab).cachedWeights,
+  ].find((candidate) => candidate && isSameModel(candidate.layers, layers))
+  if (weights) return weights
+  const savedNetwork = await findSavedNetwork(readLayerGraph(layers).file, ({ graph }) =>
+    isSameModel(JSON.stringify(graph), layers),
   )
+  return savedNetwork ? toWeights(setOpenedModel(savedNetwork)) : null
+}
+
+/** Lets a run of an imported model begin with its weights. */
+export async function addImportedWeights(
+  launchRequest: LaunchRequest,
+  tab: Tab,
+): Promise<LaunchRequest> {
+  const requestedConfig = launchRequest.config
+  const weights = await findWeights(requestedConfig.layers, tab)
   if (!weights) {
     addToLog('warning', importTexts.noWeights)
     return launchRequest
   }
   const config = parseRunConfig({ ...requestedConfig, parent: weights.parent })
-  if (weights === openedWeights)
-    for (const note of openedImport?.listNotes(config) ?? []) addToLog('info', note)
+  if (weights.values === openedImport?.values)
+    for (const note of openedImport.listNotes(config)) addToLog('info', note)
   if (launchRequest.simulated)
     return {
       ...launchRequest,
       config,
       savedWorkers: createWorkersFromModel(buildImportedModel(config, weights.values), config),
     }
-  return { ...launchRequest, config, startInRoom: () => relay.start(config, weights) }
+  return {
+    ...launchRequest,
+    config,
+    startInRoom: () => getWeightsRelay(tab).start(config, weights),
+  }
 }

@@ -7,11 +7,12 @@ import { Button } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { ModelItem } from '../../../app/api/dashboard.ts'
 import type { PageExtra } from '../../../app/api/lab.ts'
-import { lazyExport } from '../../../app/api/lab.ts'
+import { lazyExport, logErrors, useLab } from '../../../app/api/lab.ts'
 import {
   getModality,
   isImported,
   isOnnxFile,
+  readStrippedGraph,
   type TrainedModel,
   usesBackbone,
 } from '../../../engine/index.ts'
@@ -25,6 +26,18 @@ const saveOnnx = async (name: string, trainedModel: TrainedModel) =>
 const savePeft = async (name: string, trainedModel: TrainedModel) =>
   (await import('./save.ts')).savePeft(name, trainedModel)
 const findOnnxFile = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
+
+/** The form gets only the name of an imported model from the address, also when the user goes back. */
+function watchLinkedModel(): void {
+  const complete = (layers: unknown) => {
+    if (readStrippedGraph(layers))
+      logErrors(async () => (await loadImporter()).completeLinkedModel())
+  }
+  complete(useLab.getState().draft.layers)
+  useLab.subscribe(({ draft }, previousState) => {
+    if (draft.layers !== previousState.draft.layers) complete(draft.layers)
+  })
+}
 
 export const modelsPage: PageExtra = {
   /**
@@ -69,6 +82,7 @@ export const modelsPage: PageExtra = {
       open: async (files) => (await loadImporter()).openOnnx(findOnnxFile(files) as File, files),
     },
   ],
+  start: watchLinkedModel,
   beforeRun: (launch, tab) =>
     isImported(launch.config) && launch.kind !== 'continued'
       ? loadImporter().then(({ addImportedWeights }) => addImportedWeights(launch, tab))

@@ -11,6 +11,8 @@ export const importTexts = {
   },
   reading: (file: string) => `Reading and checking ${file}…`,
   opened: (file: string) => `${file} is the model of the next run.`,
+  hasSaved: (file: string) => `This browser has an imported model with the name ${file}.`,
+  useSaved: 'Use it',
   missingExternalFile: (file: string, other: string) =>
     `${file} has its weights in ${other}. Drop both files together.`,
   noWeights:
