@@ -163,6 +163,8 @@ measuringTest(
     await expect(other.getByText(verdict)).toBeVisible()
     await expect(other.getByRole('link', { name: 'Run it again' })).toHaveAttribute('href', link)
     await other.goto(link)
+    await expect(other).not.toHaveURL(/sweep=/)
+    await other.reload()
     for (const text of [
       verdict,
       'somebody has reported',
@@ -177,6 +179,14 @@ measuringTest(
     await expect(other.getByText('12 of 12 repeated runs have the reported hash')).toBeVisible({
       timeout: 120_000,
     })
+    await other.close()
+    const later = await profile.newPage()
+    await later.goto(new URL('?simulated=true', link).href)
+    await view(later, 'Compare')
+    const savedComparisons = later.getByRole('combobox', { name: 'Saved comparisons' })
+    await expect(savedComparisons).toContainText('Shared comparison · Algorithm: D-SUM, GT-DSUM')
+    await savedComparisons.selectOption({ index: 1 })
+    await expect(later.getByText('12 of 12 repeated runs have the reported hash')).toBeVisible()
     await profile.close()
   },
 )

@@ -10,9 +10,11 @@ import { lazy } from 'react'
 import { pageTexts } from '../../../app/api/base.ts'
 import { RunAction } from '../../../app/api/dashboard.ts'
 import type { PageExtra } from '../../../app/api/lab.ts'
-import { pastRunTexts } from '../../../app/api/lab.ts'
+import { logErrors, pastRunTexts } from '../../../app/api/lab.ts'
 import {
+  openSavedComparison,
   openSweepFile,
+  rememberedComparison,
   startComparisonFromRun,
   useComparison,
   watchComparison,
@@ -88,12 +90,15 @@ export const experimentsPage: PageExtra = {
   ],
   beforeRoom: watchComparison,
   start({ actions, tab }) {
+    const remembered = rememberedComparison.get()
+    if (!remembered) return
     // A tab that was opened to read shared results must not join the run of the user's other tabs.
-    if (useComparison.getState().comparison?.reported)
-      tab.coordinator.updateAbout({ onlyReads: true })
-    if (useComparison.getState().comparison?.isRunning)
-      void import('./compare/queue.ts').then(({ runComparison }) =>
-        runComparison(actions, { afterReload: true }),
-      )
+    if (remembered.isShared) tab.coordinator.updateAbout({ onlyReads: true })
+    logErrors(async () => {
+      await openSavedComparison(remembered.key, remembered.isRunning)
+      if (!useComparison.getState().comparison?.isRunning) return
+      const { runComparison } = await import('./compare/queue.ts')
+      await runComparison(actions, { afterReload: true })
+    })
   },
 }

@@ -7,6 +7,7 @@ import { SweepResults } from '../results/SweepResults.tsx'
 import { NewComparison } from './NewComparison.tsx'
 import { OpenComparison } from './OpenComparison.tsx'
 import { buildManualRunCurves, useChartColors } from './results.ts'
+import { SavedComparisons } from './SavedComparisons.tsx'
 import { useComparison } from './store.ts'
 import { comparisonTexts as texts } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
@@ -30,6 +31,7 @@ export default function CompareView() {
     <div className="view">
       {hasLesson && <ManualRuns />}
       <NewComparison />
+      {!hasLesson && <SavedComparisons />}
       {!hasLesson && <ManualRuns />}
     </div>
   )

@@ -22,7 +22,7 @@ import {
 } from './definition.ts'
 import { QueueTime } from './QueueTime.tsx'
 import { runComparison } from './queue.ts'
-import { setComparison } from './store.ts'
+import { openComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 
 /** Starts from the settings in the dashboard's form. */
@@ -89,7 +89,7 @@ function ComparisonForm({ config }: { config: RunConfig }) {
       checkedValues.includes(value),
   )
   const start = () => {
-    setComparison({ text: sweepText, simulated, isRunning: false })
+    void openComparison({ text: sweepText, simulated, isRunning: false })
     void runComparison(actions)
   }
   const chooseSetting = (path: string) => {

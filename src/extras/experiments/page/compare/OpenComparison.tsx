@@ -8,10 +8,17 @@ import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useMemo, useRef } from 'react'
 import { isActive } from '../../../../app/api/base.ts'
 import { WhereChoice } from '../../../../app/api/dashboard.ts'
-import { copySettingsToForm, useActions, useLab, useStoredRuns } from '../../../../app/api/lab.ts'
+import {
+  copySettingsToForm,
+  logErrors,
+  useActions,
+  useLab,
+  useStoredRuns,
+} from '../../../../app/api/lab.ts'
 import { listFreeTabs } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { getErrorMessage, type RunConfig } from '../../../../engine/index.ts'
+import { restoreOpenedModel, useOpenedModel } from '../../../models/page/imported-model.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { countRuns, listExpectedRuns, listNeededRuns, type Records } from '../../sweep/tuning.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
@@ -21,13 +28,19 @@ import { cancelComparison, runComparison } from './queue.ts'
 import { type Agreement, compareWithReported, parseReportedResults } from './reported.ts'
 import { buildPlanCurves, findStoredRecords, useChartColors } from './results.ts'
 import { ShareMenu } from './ShareMenu.tsx'
-import { type Comparison, closeComparison, setComparison } from './store.ts'
+import { type Comparison, closeComparison, openComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
 
 export function OpenComparison({ comparison }: { comparison: Comparison }) {
+  const { parsedModel } = useOpenedModel()
+  useEffect(() => logErrors(restoreOpenedModel), [])
   // `comparison.text` describes the sweep, and the plan lists the runs that it needs.
-  const { plan, problems } = useMemo(() => planComparison(comparison.text), [comparison.text])
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a plan may need the imported model
+  const { plan, problems } = useMemo(
+    () => planComparison(comparison.text),
+    [comparison.text, parsedModel],
+  )
   if (plan) return <PlannedComparison comparison={comparison} plan={plan} />
   return (
     <Card title={words.title} gap={6} legend={<CloseButton />}>
@@ -98,7 +111,7 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
           {!isRunning && missingCount > 0 && (
             <WhereChoice
               simulated={simulated}
-              onChange={(simulated) => setComparison({ ...comparison, simulated })}
+              onChange={(simulated) => void openComparison({ ...comparison, simulated })}
             />
           )}
           {(isRunning || missingCount > 0) && (

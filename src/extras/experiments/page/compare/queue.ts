@@ -20,6 +20,7 @@ import {
 import { hasDiverged, listFreeTabs } from '../../../../app/api/records.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
 import { getErrorMessage, logIgnored, sleep } from '../../../../engine/index.ts'
+import { restoreOpenedModel } from '../../../models/page/imported-model.ts'
 import type { PlannedRun, SweepPlan } from '../../sweep/plan-types.ts'
 import { computeRunKey } from '../../sweep/run-key.ts'
 import { listNeededRuns, listPossibleRuns } from '../../sweep/tuning.ts'
@@ -64,6 +65,7 @@ export async function runComparison(
   )
   try {
     if (!releaseLock) return addToLog('warning', comparisonTexts.runningInOtherTab)
+    await restoreOpenedModel()
     const { plan } = planComparison(comparison.text)
     if (plan && afterReload && !comparison.simulated)
       await stopInterruptedRun(plan, actions, thisQueue.signal)

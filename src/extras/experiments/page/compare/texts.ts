@@ -25,7 +25,11 @@ export const comparisonTexts = {
   runningInOtherTab: 'Another tab of this browser is training this comparison.',
   cancel: 'Cancel',
   notes: (count: number) => `${count} ${count === 1 ? 'note' : 'notes'} on the settings`,
-  closed: 'The comparison is closed. Its runs stay under “Runs”.',
+  closed: 'The comparison is closed. It stays under “Saved comparisons”.',
+  saved: 'Saved comparisons',
+  chooseSaved: 'Choose a comparison to open…',
+  itemName: (axes: string[], isShared: boolean) =>
+    [isShared ? 'Shared comparison' : 'Comparison', ...axes].join(' · ').slice(0, 120),
   share: 'Share',
   saveFile: 'Save as sweep file (.yaml)',
   copyLink: 'Copy link',
