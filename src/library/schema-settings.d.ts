@@ -308,13 +308,13 @@ export interface SchemaSettings {
   clipNorm?: number
   /** L2 regularization added to every gradient. AdamW shrinks the model itself instead, usually by 0.01 or more; 0 to 1 */
   weightDecay?: number
-  /** Random crop with padding 4 and horizontal flip; digits are only cropped */
+  /** Random crop with padding 4 and horizontal flip; digits and your own images are only cropped */
   augment?: boolean
   /** By how many pixels images are shifted at most; 0 to 8 */
   cropPadding?: number
   /** Padding of the random crop. With whitened images, black would look like the sharpest of all edges */
   paddingMode?: 'black' | 'reflection'
-  /** Horizontal flips. random: each image with probability 0.5. alternate: each in every second epoch, so that no two epochs in a row show it the same way. none: for classes that differ by left and right */
+  /** Horizontal flips. random: each image with probability 0.5. alternate: each in every second epoch, so that no two epochs in a row show it the same way. none: the default for your own images, whose classes may differ by left and right */
   horizontalFlip?: 'random' | 'alternate' | 'none'
   /** Steps between evaluations, or rounds with clients; 0: only at the end; 0 to 1,000,000 */
   evaluateEvery?: number
