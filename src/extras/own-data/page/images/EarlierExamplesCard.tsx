@@ -1,6 +1,6 @@
 import { Button, Group, Stack } from '@mantine/core'
 import { useEffect, useState } from 'react'
-import { logErrors, SavedItems, splitImages } from '../../../../app/api/lab.ts'
+import { logErrors, SavedItems, splitImages, useItemList } from '../../../../app/api/lab.ts'
 import type { EarlierExamples, ItemRecord } from '../../../../app/api/records.ts'
 import { Card, Picture } from '../../../../app/api/widgets.ts'
 
@@ -15,8 +15,7 @@ const items = new SavedItems<EarlierExamples>('run-examples')
 
 /** Shows the examples that were moved out of kept runs, if there are any. */
 export function EarlierExamplesCard() {
-  const [runs, setRuns] = useState<ItemRecord[]>([])
-  useEffect(() => items.watchList(setRuns), [])
+  const runs = useItemList(items)
   if (runs.length === 0) return null
   const deleteAll = async () => {
     for (const { key } of runs) await items.moveToTrash(key)

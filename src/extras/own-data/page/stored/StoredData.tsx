@@ -1,10 +1,15 @@
 /* Offers the own data that earlier tabs have left in this browser. */
 
 import { Button, Group, Stack } from '@mantine/core'
-import { useEffect, useState } from 'react'
+import { useMemo } from 'react'
 import { formatDateTime, isActive } from '../../../../app/api/base.ts'
-import { logErrors, SavedItems, type SlotProps, useLab } from '../../../../app/api/lab.ts'
-import type { ItemRecord } from '../../../../app/api/records.ts'
+import {
+  logErrors,
+  SavedItems,
+  type SlotProps,
+  useItemList,
+  useLab,
+} from '../../../../app/api/lab.ts'
 import type { OwnDataKind } from './item-keys.ts'
 import { openItems } from './open-item.ts'
 import { storedDataTexts as words } from './texts.ts'
@@ -14,8 +19,7 @@ const MAX_OFFERED_ITEMS = 3
 
 /** For a screen that has no data yet. */
 export function StoredData({ kind }: { kind: OwnDataKind }) {
-  const [items, setItems] = useState<ItemRecord[]>([])
-  useEffect(() => new SavedItems(kind).watchList(setItems), [kind])
+  const items = useItemList(useMemo(() => new SavedItems(kind), [kind]))
   if (items.length === 0) return null
   return (
     <Stack component="section" aria-label={words.title} gap={4}>
