@@ -310,3 +310,16 @@ export function isHeic(header: Uint8Array): boolean {
   const brands = String.fromCharCode(...header.subarray(4, HEIC_HEADER_BYTES))
   return brands.startsWith('ftyp') && /he[iv][cxms]/.test(brands) && !brands.includes('avif')
 }
+
+/** Returns the name of the split, such as `train` or `test`, that an image belongs to, or null. */
+export function findSplit(
+  file: string,
+  position: number,
+  { hasFolders, splits, listedSplits }: FolderOfClasses,
+): string | null {
+  // If folders are the classes, only known splits count, because a class may be named like a split.
+  const folder = hasFolders
+    ? splits.find((split) => file.startsWith(`${split}/`))
+    : file.slice(0, file.lastIndexOf('/') + 1)
+  return listedSplits?.get(position) ?? folder?.split('/').findLast(isSplitName) ?? null
+}

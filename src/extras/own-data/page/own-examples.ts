@@ -18,11 +18,13 @@ import {
   type UserData,
 } from '../../../engine/index.ts'
 import { getStoredImageShape } from '../images/own-images.ts'
+import { EXAMPLE_USE } from '../pipeline/given-split.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
 import { measureImageStatistics, sampleForStatistics } from '../pipeline/statistics.ts'
 import { buildFriendShards } from './images/friends.ts'
 import {
   buildOwnImageExamples,
+  givenTestImages,
   isStandardImageSize,
   listLabeledImages,
   ownerByImage,
@@ -81,8 +83,10 @@ export function buildSimulatedShards(config: RunConfig): Examples[] | undefined 
   const ownerShards = getHandler(config).buildOwnerShards(config)
   if (ownerShards) return ownerShards
   const owners = config.dataset === 'own' ? listImageOwners(config) : undefined
+  const examples = buildTabExamples(config)
+  const uses = examples.isTest?.map((isTest) => (isTest ? EXAMPLE_USE.test : EXAMPLE_USE.train))
   const { shards, notes } = partitionExamples(
-    { parts: [buildTabExamples(config)], areShards: false, owners },
+    { parts: [examples], areShards: false, owners, uses },
     config.partition === 'owners' && !owners ? { ...config, partition: 'iid' } : config,
   )
   for (const note of notes) addToLog('warning', note)
@@ -112,7 +116,9 @@ async function resolveImageStatistics(
   if (rescaledCount > 0) addToLog('warning', teachTexts.scaledTwice(rescaledCount, imageSize))
   if (imageStatistics !== 'auto') return {}
   if (!isSimulated) addToLog('info', teachTexts.notMeasured)
-  const sampleImages = isSimulated ? sampleForStatistics(images) : []
+  const sampleImages = isSimulated
+    ? sampleForStatistics(images.filter((bytes) => !givenTestImages.has(bytes)))
+    : []
   return {
     imageStatistics: await measureImageStatistics(
       (shape) => sampleImages.map((bytes) => reshapeStoredImage(bytes, shape)),

@@ -18,9 +18,8 @@ import {
 } from '../../../../engine/index.ts'
 import {
   describeNameClash,
-  type FolderOfClasses,
   findClassesInOwnerFolders,
-  isSplitName,
+  findSplit,
   type LeftOutFile,
 } from '../../images/image-folder.ts'
 import { findClasses, isPossibleLabelFile, type SideFile } from '../../images/image-labels.ts'
@@ -203,19 +202,6 @@ export async function listImageFolder(
         : [`${ownerNameClash}; this run began with two, and keeps them`]),
     ],
   }
-}
-
-/** Returns the name of the split, such as `train` or `test`, that an image belongs to, or null. */
-function findSplit(
-  file: string,
-  position: number,
-  { hasFolders, splits, listedSplits }: FolderOfClasses,
-): string | null {
-  // If folders are the classes, only known splits count, because a class may be named like a split.
-  const folder = hasFolders
-    ? splits.find((split) => file.startsWith(`${split}/`))
-    : path.posix.dirname(file)
-  return listedSplits?.get(position) ?? folder?.split('/').findLast(isSplitName) ?? null
 }
 
 /**

@@ -18,7 +18,7 @@ import { ClassCard } from './ClassCard.tsx'
 import { matchFolderClasses, pendingDroppedFiles } from './folder-classes.ts'
 import { expandZipFiles, logLeftOutFiles, readDroppedImages } from './image-files.ts'
 import { OpenModel } from './OpenModel.tsx'
-import { addOwnImages } from './own-images.ts'
+import { addOwnImages, givenTestImages, listNewImages } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
 
 interface Props {
@@ -173,11 +173,16 @@ function FolderDropZone() {
       const folderResult = await matchFolderClasses(useLab.getState().room.classes, contents)
       // A string says why the folder cannot be used.
       if (typeof folderResult === 'string') return addToLog('warning', folderResult)
-      for (const { key, name, pictures } of folderResult.classes) {
+      for (const image of folderResult.testPictures) givenTestImages.add(image)
+      let repeatedCount = 0
+      for (const folderClass of folderResult.classes) {
+        const { key, name, pictures } = folderClass
         const classKey = key ?? createClassKey(useLab.getState().room.classes, name)
         // A folder's class has no key if the room lacks it. `nameClass` then adds it.
         if (key === null) await nameClass(classKey, name)
-        addOwnImages(classKey, pictures)
+        folderClass.pictures = [...listNewImages(classKey, pictures)]
+        repeatedCount += pictures.length - folderClass.pictures.length
+        addOwnImages(classKey, folderClass.pictures)
       }
       const { classes } = useLab.getState().room
       const addedClasses = folderResult.classes.map((folderClass) => ({
@@ -187,6 +192,7 @@ function FolderDropZone() {
       setOutcome(
         [
           words.added(addedClasses),
+          ...(repeatedCount > 0 ? [words.addedBefore(repeatedCount)] : []),
           ...folderResult.notes.map((note) => `${note}.`),
           ...contents.notes,
         ].join(' '),

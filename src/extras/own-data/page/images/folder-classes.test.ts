@@ -26,8 +26,20 @@ it('each subfolder of a dropped folder is a class, under its whole name', async 
       { key: null, name: `${long}cats`, folder: `${long}cats`, pictures: [Uint8Array.of(1)] },
       { key: null, name: `${long}dogs`, folder: `${long}dogs`, pictures: [Uint8Array.of(0)] },
     ],
+    testPictures: [],
     leftOut: [{ file: 'pets/all.png', reason: 'no class' }],
     notes: [],
+  })
+})
+
+it('keeps the test set of a dropped folder, and leaves its validation set out', async () => {
+  const paths = ['train', 'test', 'val'].flatMap((split) =>
+    ['cat', 'dog'].map((name) => `pets/${split}/${name}/1.png`),
+  )
+  expect(await matchFolderClasses([], read(...paths))).toMatchObject({
+    classes: [{ pictures: { length: 2 } }, { pictures: { length: 2 } }],
+    testPictures: [Uint8Array.of(2), Uint8Array.of(3)],
+    notes: [expect.stringContaining('2 images of test to test; 2 images of val are not used')],
   })
 })
 

@@ -7,9 +7,11 @@ import { LabError, toComparableName } from '../../../../engine/index.ts'
 import {
   describeNameClash,
   type FolderOfClasses,
+  findSplit,
   type LeftOutFile,
 } from '../../images/image-folder.ts'
 import { findClasses } from '../../images/image-labels.ts'
+import { EXAMPLE_USE, findGivenSplit } from '../../pipeline/given-split.ts'
 import { checkClassName, MAX_TAUGHT_CLASSES, type TaughtClass } from '../../room/taught-classes.ts'
 import type { DroppedImages } from './image-files.ts'
 import { teachTexts } from './texts.ts'
@@ -22,8 +24,10 @@ export const pendingDroppedFiles: File[] = []
 interface FolderClasses {
   /** `key` is null for classes that the room does not have yet */
   classes: { key: string | null; name: string; folder: string; pictures: Uint8Array[] }[]
+  /** those of the classes' images that the folder sets aside for testing */
+  testPictures: Uint8Array[]
   leftOut: LeftOutFile[]
-  /** how the classes were found, if not by their folders */
+  /** how the classes and the test set were found */
   notes: string[]
 }
 
@@ -50,13 +54,21 @@ export async function matchFolderClasses(
   if (typeof foundClasses === 'string') return foundClasses
   if (foundClasses.classes.length === 0)
     return pictures.length > 0 ? teachTexts.noFolders : teachTexts.noPictures
+  const labeledPositions = foundClasses.classes.flatMap(({ positions }) => positions)
+  const split = findGivenSplit(
+    labeledPositions.map((position) => findSplit(pictures[position].path, position, foundClasses)),
+  )
+  const useByPosition = new Map(labeledPositions.map((position, i) => [position, split?.uses[i]]))
+  const isUsed = (position: number) => useByPosition.get(position) !== EXAMPLE_USE.none
+  const isTest = (position: number) => useByPosition.get(position) === EXAMPLE_USE.test
+  const getBytes = (position: number) => pictures[position].bytes
   const classes = foundClasses.classes.map(({ name, folder, positions }) => ({
     key:
       roomClasses.find((roomClass) => toComparableName(roomClass.name) === toComparableName(name))
         ?.key ?? null,
     name,
     folder,
-    pictures: positions.map((position) => pictures[position].bytes),
+    pictures: positions.filter(isUsed).map(getBytes),
   }))
   const nameClash = describeNameClash(classes.map(({ name }) => name))
   if (nameClash !== null) return teachTexts.nameClash(nameClash)
@@ -78,8 +90,9 @@ export async function matchFolderClasses(
     .map(({ file }): LeftOutFile => ({ file, reason: 'no image' }))
   return {
     classes,
+    testPictures: labeledPositions.filter(isTest).map(getBytes),
     leftOut: [...leftOut, ...unusedFiles, ...unclassifiedFiles],
-    notes: foundClasses.notes ?? [],
+    notes: [...(foundClasses.notes ?? []), ...(split ? [split.note] : [])],
   }
 }
 

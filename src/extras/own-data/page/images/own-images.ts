@@ -3,6 +3,8 @@
  * leave the tab.
  */
 
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
 import type { ShownRoom } from '../../../../app/api/base.ts'
 import { removeWithUndo, useLab } from '../../../../app/api/lab.ts'
@@ -32,6 +34,9 @@ export const isStandardImageSize = (side: number): boolean =>
 
 /** The owner (federated client) of each image, if its file named one. */
 export const ownerByImage = new WeakMap<Uint8Array, string>()
+
+/** The images that their folder or file has set aside for testing. They are never trained on. */
+export const givenTestImages = new WeakSet<Uint8Array>()
 
 /** One of this tab's images, in the form that models use. */
 export interface OwnImage {
@@ -91,6 +96,15 @@ export const restoreOwnImages = (addedImages: readonly Omit<OwnImage, 'id'>[]): 
 export const replaceOwnImages = (images: readonly Omit<OwnImage, 'id'>[]): void =>
   useOwnImages.setState({ pictures: addIds(images) })
 
+/** Returns those of the images that this tab's class with this key does not have yet. */
+export function listNewImages(key: string, images: readonly Uint8Array[]): readonly Uint8Array[] {
+  const classImages = useOwnImages.getState().pictures.filter((image) => image.key === key)
+  if (classImages.length === 0) return images
+  const computeHash = (bytes: Uint8Array) => bytesToHex(sha256(bytes))
+  const knownHashes = new Set(classImages.map(({ bytes }) => computeHash(bytes)))
+  return images.filter((bytes) => !knownHashes.has(computeHash(bytes)))
+}
+
 /** Removes an image, and shows the message with an offer to undo that. */
 export const removeOwnImage = (image: OwnImage, message: string): void =>
   removeWithUndo(useOwnImages, 'pictures', image, message)
@@ -138,15 +152,17 @@ export function listLabeledImages(
 
 /** Returns the examples from which this tab's worker learns in a run. */
 export function buildOwnImageExamples(
-  config: Pick<RunConfig, 'classNames' | 'imageSize'>,
+  config: Pick<RunConfig, 'classNames' | 'imageSize' | 'testSplit'>,
 ): Examples {
   const ownImages = listLabeledImages(config.classNames)
   const { imageShape } = resolveOwnImageFormat(config)
   const images = new Uint8Array(ownImages.length * countImageBytes(imageShape))
   for (const [i, { bytes }] of ownImages.entries())
     images.set(reshapeStoredImage(bytes, imageShape), i * countImageBytes(imageShape))
+  const isTest = Uint8Array.from(ownImages, ({ bytes }) => Number(givenTestImages.has(bytes)))
   return {
     images,
+    ...(config.testSplit === 'auto' && isTest.includes(1) && { isTest }),
     labels: Uint8Array.from(ownImages, ({ label }) => label),
     ...collectEmbeddings(ownImages.map(({ bytes }) => bytes)),
   }

@@ -16,7 +16,6 @@ import {
 } from './image-files.ts'
 import { capturePixels, ownerByImage } from './own-images.ts'
 import { readCentralSquare } from './shrink.ts'
-import { teachTexts } from './texts.ts'
 
 /**
  * The limits are low, because a page keeps all its images in memory, and stores them for a reload.
@@ -56,6 +55,7 @@ export async function readPackedFiles(
   )
   // A position is an index into `pictures`.
   const positionsByClass = new Map<string | null, number[]>(classNames.map((name) => [name, []]))
+  const listedSplits = new Map<number, string>()
   const pictures: DroppedImages['pictures'] = []
   const originalSizes: { width: number; height: number }[] = []
   const storePixels = (pixels: Pixels, { width, height }: (typeof originalSizes)[0] = pixels) => {
@@ -68,7 +68,7 @@ export async function readPackedFiles(
       : readImageFile(new Blob([file.slice()]), (source, width, height) =>
           storePixels(readCentralSquare(source, width, height), { width, height }),
         ).catch(() => null)
-  for (const { file, labels, owners, readImage } of parts)
+  for (const { file, labels, owners, split, readImage } of parts)
     for (const [row, label] of labels.entries()) {
       const path = `${file} row ${row}`
       const image = label === null ? null : await readImage(row, pixelRange)
@@ -76,6 +76,7 @@ export async function readPackedFiles(
       const bytes = image && ('data' in image ? storePixels(image) : await decodeAndStore(image))
       if (bytes && positionsByClass.has(label)) {
         positionsByClass.get(label)?.push(pictures.length)
+        if (split) listedSplits.set(pictures.length, split)
         pictures.push({ path, bytes })
       }
       if (!bytes) leftOut.push({ file: path, reason: label === null ? 'no label' : 'no image' })
@@ -91,10 +92,8 @@ export async function readPackedFiles(
       folder: name,
       positions: positionsByClass.get(name) ?? [],
     })),
-    notes:
-      new Set(parts.map(({ split }) => split)).size > 1
-        ? [...notes, teachTexts.splitIgnored]
-        : notes,
+    notes,
+    listedSplits,
     hasFolders: false,
     base: '',
     unclassifiedPositions: [],

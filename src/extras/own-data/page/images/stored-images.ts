@@ -15,7 +15,13 @@ import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
 import { OpenItem } from '../stored/open-item.ts'
 import { getBackboneStatus } from './background-embedding.ts'
 import { embeddingByImage, useBackbone } from './embeddings.ts'
-import { ownerByImage, replaceOwnImages, restoreOwnImages, useOwnImages } from './own-images.ts'
+import {
+  givenTestImages,
+  ownerByImage,
+  replaceOwnImages,
+  restoreOwnImages,
+  useOwnImages,
+} from './own-images.ts'
 import {
   deserializeTaughtModels,
   receiveImageModel,
@@ -30,7 +36,13 @@ interface StoredImages {
   room: string
   classes: readonly TaughtClass[]
   /** `row` is the image's embedding, and absent until that has been computed */
-  pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array; owner?: string }[]
+  pictures: readonly {
+    key: string
+    bytes: Uint8Array
+    row?: Uint8Array
+    owner?: string
+    isTest?: boolean
+  }[]
   /** undefined before the first model */
   models?: StoredModels
 }
@@ -107,6 +119,7 @@ function collectImages(opened: StoredImages | undefined): StoredImages | null {
     bytes,
     row: embeddingByImage.get(bytes),
     owner: ownerByImage.get(bytes),
+    isTest: givenTestImages.has(bytes),
   }))
   const models = shownModels ? serializeTaughtModels(shownModels) : opened?.models
   // Only the host has to bring back classes that have no images yet.
@@ -141,11 +154,12 @@ function restoreAfterReload(tab: Tab, stored: StoredImages): void {
 const isFromRoom = (stored: StoredImages, { name, isHome }: ShownRoom) =>
   stored.room === name || (isHome && stored.room === DEFAULT_ROOM)
 
-/** Returns the images, after noting the embedding and owner of each. */
+/** Returns the images, after noting what else is known of each. */
 function restoreDetails({ pictures }: StoredImages) {
-  for (const { bytes, row: embedding, owner } of pictures) {
+  for (const { bytes, row: embedding, owner, isTest } of pictures) {
     if (embedding) embeddingByImage.set(bytes, embedding)
     if (owner) ownerByImage.set(bytes, owner)
+    if (isTest) givenTestImages.add(bytes)
   }
   return pictures
 }

@@ -80,8 +80,8 @@ export const teachTexts = {
   folder: 'Folder',
   folderHint:
     'Drop or choose a folder that has one subfolder for each class. You can also drop a ZIP file of it, or a data set as .npz, Parquet, .mat or LEAF’s JSON.',
-  splitIgnored:
-    'Training and test images are used together here, and a fifth of all is set aside to test',
+  addedBefore: (count: number) =>
+    `Left out ${formatPictureCount(count)} that you had added before.`,
   scaledTwice: (count: number, side: number) =>
     `This page has kept ${formatPictureCount(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
   /** logged when the pixel statistics for normalization cannot be measured on the user's images */
