@@ -26,6 +26,7 @@ test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulato
   expect(summary.steps).toBeGreaterThan(0)
   const folder = path.join(out, (await readdir(out))[0])
   expect(await readdir(folder)).toEqual([
+    '.tabswarm-checksums',
     'config.json',
     'dashboard.png',
     'metrics.jsonl',

@@ -21,6 +21,7 @@ import {
 import { formatDatasetFlagValue, toFlag } from '../../library/index.ts'
 import { quoteShellWord, terminalCommand } from '../system/paths.ts'
 import { openRangeReader } from '../system/read-files.ts'
+import { endsLineAt } from './edited-metrics.ts'
 import { applyRequestedLength } from './longer-run.ts'
 import {
   CHECKPOINT_FILE,
@@ -144,10 +145,15 @@ export async function readFolderCheckpoint(folder: string): Promise<OpenedCheckp
   const file = path.join(folder, CHECKPOINT_FILE)
   if (!(await stat(file).catch(() => null))) return null
   const checkpoint = await readCheckpointFile(file)
-  const { size } = await stat(path.join(folder, 'metrics.jsonl'))
+  const metricsFile = path.join(folder, 'metrics.jsonl')
+  const { size } = await stat(metricsFile)
   if (typeof checkpoint.metrics !== 'number' || size < checkpoint.metrics)
     throw new ResultsError(
-      `${path.join(folder, 'metrics.jsonl')} has ${size} bytes, fewer than when the run was saved: it cannot go on`,
+      `${metricsFile} has ${size} bytes, fewer than when the run was saved: it cannot go on`,
+    )
+  if (!(await endsLineAt(metricsFile, checkpoint.metrics)))
+    throw new ResultsError(
+      `${metricsFile} has been edited since the run was saved. Undo that change, so that the run can go on`,
     )
   return checkpoint
 }

@@ -14,7 +14,7 @@ import {
   readSync,
   truncateSync,
 } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rm, rmdir } from 'node:fs/promises'
+import { access, mkdir, mkdtemp, readFile, rm, rmdir } from 'node:fs/promises'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
@@ -50,11 +50,13 @@ import {
 } from '../../engine/index.ts'
 import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
+import { forgetChecksums } from '../system/output-checksums.ts'
 import { quoteShellWord, terminalCommand } from '../system/paths.ts'
 import { openRangeReader } from '../system/read-files.ts'
 import { removeTemporaryFiles, replaceFile, replaceFileSync } from '../system/replace-file.ts'
 import { WriteError } from '../system/write-error.ts'
-import { writeOutput } from '../system/write-output.ts'
+import { keepCopy, writeOutput } from '../system/write-output.ts'
+import { hasOnlyEventsAfter } from './edited-metrics.ts'
 import type { RunProgress } from './run-progress.ts'
 import type { InterruptedRun } from './types.ts'
 
@@ -274,8 +276,10 @@ class ResultsFolder {
         this.finishedEvents.splice(0).map(formatJsonLine).join(''),
       )
       for (const [name, content] of Object.entries(attachments ?? {}))
-        await replaceFile(path.join(this.path, name), content)
+        await this.writeResult(name, content)
       await this.writeSummary(summary)
+      // A finished run never goes on in this folder.
+      if (summary.status === 'finished') await forgetChecksums(this.path)
       // A destination without `root` belongs to a sweep. A sweep has tables of its own, and too
       // many runs to keep their last checkpoints.
       if ('root' in this.destination) await this.writeWorkerTable()
@@ -320,7 +324,17 @@ class ResultsFolder {
 
   private async writeSummary(summary: RunSummary): Promise<void> {
     await promisify(fdatasync)(this.metricsDescriptor)
-    await replaceFile(path.join(this.path, 'summary.json'), formatJsonFile(summary))
+    await this.writeResult('summary.json', formatJsonFile(summary))
+  }
+
+  /** Brings a file up to date, and keeps a copy if a person has edited it since the last time. */
+  private async writeResult(name: string, content: string | Uint8Array): Promise<void> {
+    const file = path.join(this.path, name)
+    // The runs of a sweep are its working files, which also come from other machines.
+    if ('folder' in this.destination) return replaceFile(file, content)
+    // `writeOutput` would create a deleted folder anew, without the metrics.
+    await access(path.join(this.path, METRICS_FILE))
+    await writeOutput(file, content, { origin: this.summary.facts.run })
   }
 
   private async writeWorkerTable(): Promise<void> {
@@ -347,6 +361,13 @@ class ResultsFolder {
 
 /** The messages of a run's folder have their own advice, and need only the cause. */
 const getSystemError = (error: unknown) => (error instanceof WriteError ? error.cause : error)
+
+/** A run that goes on in its folder cuts off the metrics after its checkpoint. */
+async function keepEditedMetrics({ folder, checkpoint, isLonger }: InterruptedRun): Promise<void> {
+  if (!folder || isLonger) return
+  const file = path.join(folder, METRICS_FILE)
+  if (!(await hasOnlyEventsAfter(file, Number(checkpoint.metrics)))) await keepCopy(file)
+}
 
 /**
  * Yields the metrics of a run up to its checkpoint, in chunks. A checkpoint holds either the
@@ -481,6 +502,7 @@ export async function recordRun<Result extends RecordedRun>(
   const earlierSummary = resumedRun?.folder
     ? await readRunSummary(resumedRun.folder).catch(() => null)
     : null
+  if (resumedRun && 'root' in destination) await keepEditedMetrics(resumedRun)
   const weightsByFileName = new Map<string, Float32Array>()
   const writeFailure = new AbortController()
   let resultsFolder = null as ResultsFolder | null

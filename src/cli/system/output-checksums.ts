@@ -18,6 +18,8 @@ interface Checksum {
   origin: string
   /** The hash of the file as it was written. */
   sha256: string | null
+  /** The hash of the unchanged output before it, which stays if the process is killed meanwhile. */
+  replacedSha256?: string | null
 }
 
 export const hashText = (text: string) => createHash('sha256').update(text).digest('hex')

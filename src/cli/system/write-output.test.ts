@@ -58,6 +58,14 @@ it('replaces only its own unchanged output of the same origin', async () => {
   expect(readFolder()).toEqual({ 'a.txt': 'other', 'a-1.txt': 'edited', 'a-2.txt': 'three seeds' })
 })
 
+it('knows its earlier output if the process was killed before the new one got its name', async () => {
+  await writeOutput(at('a.txt'), 'one seed', { origin: 'sweep' })
+  await writeOutput(at('a.txt'), 'two seeds', { origin: 'sweep' })
+  writeFileSync(at('a.txt'), 'one seed')
+  await writeOutput(at('a.txt'), 'three seeds', { origin: 'sweep' })
+  expect(readFolder()).toEqual({ 'a.txt': 'three seeds' })
+})
+
 it('refuses its input under any name, and other source code', async () => {
   writeFileSync(at('model.py'), 'mine')
   const inputs = [path.relative('.', at('model.py'))]

@@ -56,14 +56,18 @@ export async function writeOutput(
     await mkdir(path.dirname(file), { recursive: true })
     let target = file
     await replaceFile(file, content, async (newFile) => {
-      target = await makeWay(file, await hashFile(newFile, selectReplacedPart), options)
+      const newHash = await hashFile(newFile, selectReplacedPart)
+      target = await makeWay(file, newHash, options)
+      if (origin !== undefined) {
+        const hash = await hashFile(target, selectReplacedPart)
+        await recordChecksum(target, {
+          origin: hashText(origin),
+          sha256: newHash,
+          ...((await isUnchangedOutput(target, hash, origin)) && { replacedSha256: hash }),
+        })
+      }
       return (await hashFile(target)) === (await hashFile(newFile)) ? null : target
     })
-    if (origin !== undefined)
-      await recordChecksum(target, {
-        origin: hashText(origin),
-        sha256: await hashFile(target, selectReplacedPart),
-      })
     return target
   } catch (error) {
     throw toWriteError(file, error)
@@ -115,16 +119,22 @@ async function isAvailable(
 ): Promise<boolean> {
   const hash = await hashFile(file, selectReplacedPart)
   if (hash === null || hash === hashText('')) return true
-  const recorded = origin === undefined ? undefined : await readChecksum(file)
-  const hasSameOrigin = origin !== undefined && recorded?.origin === hashText(origin)
-  if (hasSameOrigin && recorded?.sha256 === hash) return true
+  if (origin === undefined) return hash === newHash
+  if (await isUnchangedOutput(file, hash, origin)) return true
+  const recorded = await readChecksum(file)
   // Two pages must not share a figure even while it is the same, because one may update it later.
-  if (recorded && !hasSameOrigin && ifTaken === 'number-file') return false
+  if (recorded && recorded.origin !== hashText(origin) && ifTaken === 'number-file') return false
   return hash === newHash
 }
 
+async function isUnchangedOutput(file: string, hash: string | null, origin: string) {
+  const recorded = await readChecksum(file)
+  if (recorded?.origin !== hashText(origin)) return false
+  return hash === recorded.sha256 || hash === recorded.replacedSha256
+}
+
 /** Copies a file to the first numbered name that is free, unless there is such a copy already. */
-async function keepCopy(file: string): Promise<void> {
+export async function keepCopy(file: string): Promise<void> {
   const hash = await hashFile(file)
   for (let number = 1; ; number++) {
     const copy = addNumber(file, number)

@@ -1,6 +1,6 @@
 // @module-tag long
 
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -77,6 +77,17 @@ it('keeps finished runs in a small file without machine names, and never drops o
   const text = await readFile(path.join(folder, 'pfl-cifar10-full.json'), 'utf8')
   expect(text).not.toContain('a-private-name')
   expect(text.split('\n')).toHaveLength(runs.length + 3)
+})
+
+it('keeps a copy of a summary only if a person has edited it', async () => {
+  const [file, copy] = ['', '-1'].map((end) => path.join(folder, `pfl-cifar10-full${end}.json`))
+  await writeKnown(summaryOf([]))
+  await writeKnown(summaryOf(runs.slice(1)))
+  const edited = (await readFile(file, 'utf8')).replace('{', '{"remark":"from the old laptop",')
+  await writeFile(file, edited)
+  await writeKnown(summaryOf(runs))
+  expect(await readFile(copy, 'utf8')).toBe(edited)
+  expect(await readKnown()).toHaveLength(runs.length)
 })
 
 it('keeps the trials of a row while other rows are computed', async () => {

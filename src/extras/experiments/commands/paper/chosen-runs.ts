@@ -5,10 +5,10 @@
  * that tunes a setting, such as the learning rate.
  */
 
-import { mkdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { InvalidArgumentError } from 'commander'
-import { replaceFile } from '../../../../cli/system/replace-file.ts'
+import { writeOutput } from '../../../../cli/system/write-output.ts'
 import { describeAllowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
 import { migrateRunKeys } from '../../sweep/former-keys.ts'
@@ -133,11 +133,10 @@ export async function writeKnownSummary(
   const lines = runsToWrite.map((run) =>
     JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }),
   )
-  await mkdir(folder, { recursive: true })
-  // The new file has every run of the earlier one.
-  await replaceFile(
+  await writeOutput(
     getSummaryPath(folder, summary.name),
     /** The closing brace of the JSON is cut off, so that the runs can be appended line by line. */
     `${JSON.stringify(summaryWithoutRuns).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,
+    { origin: summary.name },
   )
 }
