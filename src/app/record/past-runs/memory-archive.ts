@@ -66,7 +66,12 @@ export function addMemoryFallback(
         listener(mergeLists(memoryRuns, storedRuns))
       })
     },
-    get: async (id) => (await memory.get(id)) ?? archive.get(id),
+    async get(id) {
+      const [refusedRun, storedRun] = await Promise.all([memory.get(id), archive.get(id)])
+      if (!refusedRun || !storedRun) return refusedRun ?? storedRun
+      // Another tab can rename or delete only what is stored.
+      return { ...refusedRun, name: storedRun.name, deletedAtMs: storedRun.deletedAtMs }
+    },
     async put(run, files, models) {
       try {
         await archive.put(run, files, models ?? (await memory.models(run.id)))
