@@ -11,14 +11,14 @@ import { takeRunLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { listFreeTabs } from '../../record/cluster-view.ts'
-import { computeRunFigures } from '../../record/past-runs/stored-run.ts'
+import { computeRunFigures, type StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
 import { openDashboardTab } from '../room/open-tab.ts'
 import { addToLog, type LabState, useLab, waitForState } from '../store.ts'
 import { wasStorageRefused } from './full-storage.ts'
 import { truncateMetrics, useInterruptedRun } from './interrupted.ts'
 import { loadDatabase } from './open-archive.ts'
-import { loadRecording, storeRun } from './stored-runs.ts'
+import { loadRecord, loadRecording, storeRun } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 const CHANNEL_NAME = 'tabswarm-continue'
@@ -95,11 +95,15 @@ export async function continueAsHost(
   interrupted: InterruptedRun,
   { launch, tab }: LabActions,
 ): Promise<void> {
-  const { run, step } = interrupted
-  const releaseLock = await takeRunLock(run.id)
+  const { step } = interrupted
+  const releaseLock = await takeRunLock(interrupted.run.id)
   if (!releaseLock) throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)
   try {
     const savedWorkers = await loadWorkers(interrupted)
+    // The user may have renamed or deleted the run while the host waited for tabs.
+    const run = await loadRecord(interrupted.run.id)
+    if (!run || run.deletedAtMs !== undefined)
+      throw new RunRefused(pastRunTexts.storedRuns.gone(interrupted.run.name))
     const recording = await loadRecording(run)
     const metrics = truncateMetrics(recording.metrics, step)
     const earlierEvents = metrics.events()
@@ -117,7 +121,15 @@ export async function continueAsHost(
     // The continued run has a new id. Its record is stored first, so that a crash at any moment
     // leaves the checkpoint with a stored run.
     const figures = computeRunFigures(metrics)
-    const record = { ...run, id: runId, wasUnderWay: true, wasStopped: false, figures }
+    const record: StoredRun = {
+      ...run,
+      id: runId,
+      end: 'stopped',
+      message: '',
+      wasUnderWay: true,
+      wasStopped: false,
+      figures,
+    }
     await storeRun(record, metrics, recording.insight)
     const { replaceContinuedRun } = await loadDatabase()
     if (!wasStorageRefused(runId)) await replaceContinuedRun(run.id, step, runId)

@@ -6,6 +6,7 @@ export * as items from '../../record/database/items.ts'
 export { database } from '../../record/database/schema.ts'
 export {
   databaseArchive,
+  deleteReplacedCheckpoints,
   removeExpiredTrash,
   replaceContinuedRun,
 } from '../../record/past-runs/database-archive.ts'

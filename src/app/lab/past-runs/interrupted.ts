@@ -9,7 +9,7 @@ import { getLockManager, isRunIdle } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { findStepReportedByAll } from '../../record/past-runs/put-run.ts'
-import { hasFinalResult, type StoredRun } from '../../record/past-runs/stored-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { waitUntilRunsStored } from './auto-store.ts'
@@ -34,7 +34,9 @@ export function watchInterruptedRuns(): void {
     if (hasChanged && !isActive(run)) refreshInterruptedOffer()
   })
   useStoredRuns.subscribe(({ runs }, previous) => {
-    if (previous.runs && runs?.length !== previous.runs.length) refreshInterruptedOffer()
+    const hasOtherRuns = previous.runs && runs?.length !== previous.runs.length
+    // Another tab may have renamed the offered run, or stored its model.
+    if (hasOtherRuns || useInterruptedRun.getState().interrupted) refreshInterruptedOffer()
   })
   document.addEventListener('visibilitychange', () => !document.hidden && refreshInterruptedOffer())
   refreshInterruptedOffer()
@@ -75,7 +77,8 @@ export async function listInterruptedRuns(): Promise<InterruptedRun[]> {
   if (!(await hasArchive())) return []
   // The checkpoints of earlier releases are there once the archive is open.
   await getArchive()
-  const { simulationCheckpoints, commonCheckpoints } = await loadDatabase()
+  const { simulationCheckpoints, commonCheckpoints, deleteReplacedCheckpoints } =
+    await loadDatabase()
   const hasLocks = (await getLockManager()) !== null
   const interruptedRuns: InterruptedRun[] = []
   for (const store of [simulationCheckpoints, commonCheckpoints])
@@ -87,10 +90,9 @@ export async function listInterruptedRuns(): Promise<InterruptedRun[]> {
       // Checkpoints without a record stay, because a newer release may have written that.
       if (!run || run.deletedAtMs !== undefined) continue
       if (!hasLocks && !run.wasStopped && !isProbablyIdle(run)) continue
-      if (hasFinalResult(run)) {
-        if (!wasStorageRefused(id)) await store.delete(id)
-        continue
-      }
+      if (await deleteReplacedCheckpoints(id)) continue
+      // This page has the result in its memory.
+      if (run.end === 'finished' && wasStorageRefused(id)) continue
       const step = chooseCheckpointStep(await store.listWholeSteps(id, run.config.workers), run)
       if (step !== null) interruptedRuns.push({ run, step, wasInTabs: store === commonCheckpoints })
     }

@@ -12,7 +12,7 @@ import { addMemoryFallback, createMemoryArchive } from '../../record/past-runs/m
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import { addToLog } from '../store.ts'
 import { askForSpace, forgetUnstored, writeWithoutCachesIfFull } from './full-storage.ts'
-import { archiveStashedRun } from './stashed-run.ts'
+import { archiveStashedRuns } from './stashed-run.ts'
 import { pastRunTexts } from './texts.ts'
 
 /** Says why the browser stores no runs; null if it does. */
@@ -76,7 +76,7 @@ async function openArchive(): Promise<RunArchive> {
   // A tab of an earlier release may have stored more while the user was there.
   document.addEventListener('visibilitychange', () => !document.hidden && void moveEarlierRuns())
   // A page that closes stashes its run, because its write to the archive may not finish.
-  await archiveStashedRun(databaseArchive).catch(logIgnored('storage', 'archiving a stashed run'))
+  await archiveStashedRuns(databaseArchive).catch(logIgnored('storage', 'archiving a stashed run'))
   Promise.all([removeExpiredTrash(), items.removeExpiredItems()]).catch(
     logIgnored('storage', 'emptying the trash'),
   )

@@ -1,7 +1,7 @@
 /*
- * Watches a run that trains in the tabs of a room: holds the run's Web Lock while it trains, and
- * tells the user if it gets no checkpoints. In a `RunStatus`, `run` is the run's id, and
- * `roster.members` are the ids of the tabs that currently train.
+ * Watches a run that trains in the tabs of a room: holds the run's Web Lock while it trains,
+ * stores its record ahead of its first checkpoint, and tells the user if it gets none. In a
+ * `RunStatus`, `run` is the run's id, and `roster.members` are the ids of the tabs that train now.
  */
 
 import {
@@ -14,13 +14,19 @@ import {
 } from '../../../cluster/index.ts'
 import { queueForRunLock } from '../../base/locks.ts'
 import { addToLog } from '../store.ts'
-import { waitUntilRunsStored } from './auto-store.ts'
+import { storeRunUnderWay, waitUntilRunsStored } from './auto-store.ts'
 import { refreshInterruptedOffer } from './interrupted.ts'
 import { pastRunTexts } from './texts.ts'
 
+interface ActiveRun {
+  id: string
+  leaveLockQueue(): void
+  lastLoggedReason: string | null
+  awaitsFirstCheckpoint: boolean
+}
+
 export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
-  let activeRun: { id: string; leaveLockQueue(): void; lastLoggedReason: string | null } | null =
-    null
+  let activeRun: ActiveRun | null = null
 
   function explainIfNotStored({ config, facts, roster, workers }: RunStatus): string | null {
     if (!hasOriginalWorkers({ config, roster, workers }))
@@ -44,6 +50,12 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
       id: activeId,
       leaveLockQueue: queueForRunLock(activeId),
       lastLoggedReason: null,
+      awaitsFirstCheckpoint: status.checkpointAt === undefined,
+    }
+    // The workers' states have no settings, so they could not continue without the run's record.
+    if (activeRun.awaitsFirstCheckpoint && status.checkpointAt !== undefined) {
+      activeRun.awaitsFirstCheckpoint = false
+      void storeRunUnderWay(activeId, 0)
     }
     const areAllPresent = status.roster.members.every((id) => coordinator.getState().tabs.has(id))
     if (status.phase === 'preparing' || !areAllPresent) return

@@ -20,7 +20,13 @@ const MAX_EVENTS = 50_000
 /** Makes fflate's string conversions map each byte to one character, instead of using UTF-8. */
 const AS_LATIN1 = true
 
-/** Stashes a run that has ended, without its sample predictions. */
+interface StashedRun {
+  run: StoredRun
+  /** the gzipped metrics */
+  file: string
+}
+
+/** Stashes a run that has ended, without its sample predictions and its model. */
 export function stashRun(run: StoredRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
   const gzippedMetrics = gzipSync(
@@ -29,30 +35,36 @@ export function stashRun(run: StoredRun, metrics: MetricsStore): void {
       level: 1,
     },
   )
-  browserStorage.setItem(
-    STASH_KEY,
-    JSON.stringify({
-      run: { ...run, config: toStoredConfig(run.config) },
-      file: strFromU8(gzippedMetrics, AS_LATIN1),
-    }),
-  )
+  const stashedRun = {
+    run: { ...run, config: toStoredConfig(run.config) },
+    file: strFromU8(gzippedMetrics, AS_LATIN1),
+  }
+  // Other tabs may have stashed their runs. Of the tabs that share a run, the last one counts.
+  writeStash([...readStash().filter((other) => other.run.id !== run.id), stashedRun])
 }
 
 /**
- * Moves the stashed run into the archive, unless the closing page's own write has succeeded after
+ * Moves the stashed runs into the archive, unless the closing page's own write has succeeded after
  * all.
  */
-export async function archiveStashedRun(archive: RunArchive): Promise<void> {
-  const stashedJson = browserStorage.getItem(STASH_KEY)
-  if (stashedJson === null) return
-  const { run, file } = JSON.parse(stashedJson)
-  const [stashedRun] = readArchivedRun(run)
-  // The run cannot be read, so a newer release must have stashed it. Leave it for that release.
-  if (!stashedRun) return
-  const archivedRun = await archive.get(stashedRun.id)
-  if (!archivedRun || archivedRun.endedAtMs < stashedRun.endedAtMs) {
-    const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, AS_LATIN1))]))
-    await putRun(archive, stashedRun, metrics, null)
+export async function archiveStashedRuns(archive: RunArchive): Promise<void> {
+  for (const { run, file } of readStash()) {
+    const [stashedRun] = readArchivedRun(run)
+    // The run cannot be read, so a newer release must have stashed it. Leave it for that release.
+    if (!stashedRun) continue
+    const archivedRun = await archive.get(stashedRun.id)
+    if (!archivedRun || archivedRun.endedAtMs < stashedRun.endedAtMs) {
+      const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, AS_LATIN1))]))
+      await putRun(archive, stashedRun, metrics, null)
+    }
+    writeStash(readStash().filter((other) => other.file !== file))
   }
-  browserStorage.removeItem(STASH_KEY)
+}
+
+/** Releases up to 0.5.0 stashed a single run instead of a list. */
+const readStash = (): StashedRun[] => [JSON.parse(browserStorage.getItem(STASH_KEY) ?? '[]')].flat()
+
+function writeStash(runs: StashedRun[]): void {
+  if (runs.length > 0) browserStorage.setItem(STASH_KEY, JSON.stringify(runs))
+  else browserStorage.removeItem(STASH_KEY)
 }

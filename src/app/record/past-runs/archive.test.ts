@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
-import { archiveStashedRun, stashRun } from '../../lab/past-runs/stashed-run.ts'
+import { archiveStashedRuns, stashRun } from '../../lab/past-runs/stashed-run.ts'
 import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { createArchivedRun } from './finished-run.fixture.ts'
 import { addMemoryFallback, createMemoryArchive } from './memory-archive.ts'
@@ -43,7 +43,7 @@ it('stores the end of a run exactly once if its page closed before storing it', 
   )
   const metrics = createMetricsStore([stepEvent(0, 160), finishedEvent(0, 160)])
   stashRun(createArchivedRun('a', 2), metrics)
-  await archiveStashedRun(archive)
+  await archiveStashedRuns(archive)
   expect(await archive.list()).toMatchObject([
     { id: 'a', end: 'finished', name: 'my run', endedAtMs: 2 },
   ])
@@ -52,6 +52,6 @@ it('stores the end of a run exactly once if its page closed before storing it', 
     metrics.events(),
   )
   await archive.remove('a')
-  await archiveStashedRun(archive)
+  await archiveStashedRuns(archive)
   expect(await archive.list()).toEqual([])
 })

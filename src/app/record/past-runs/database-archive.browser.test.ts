@@ -1,4 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
+import { checkpointTables } from '../database/checkpoints.ts'
 import { database } from '../database/schema.ts'
 import { EMPTY_INSIGHT } from '../predictions/recorded-insight.ts'
 import { databaseArchive as archive, removeExpiredTrash } from './database-archive.ts'
@@ -29,7 +30,8 @@ it('keeps runs where the browser stores no Blobs, as in private windows of Safar
 })
 
 const models = { type: 'models', own: Float32Array.of(1), averaged: Float32Array.of(2) } as never
-const countRows = () => Promise.all(database.tables.map((table) => table.count()))
+const runTables = [database.runs, database.metrics, database.models, ...checkpointTables]
+const countRows = () => Promise.all(runTables.map((table) => table.count()))
 
 async function storeRunWithCheckpoint(id: string) {
   await archive.put({ ...createArchivedRun(id, 1), end: 'stopped' }, files)
@@ -43,6 +45,8 @@ it('replaces checkpoints only by a result that is stored with its model', async 
   const unstorableModels = { own: () => {} } as never
   await expect(archive.put(createArchivedRun('a', 2), files, unstorableModels)).rejects.toThrow()
   expect(await archive.list()).toMatchObject([{ end: 'stopped', hasModel: false }])
+  expect(await countRows()).toEqual([1, 1, 0, 1, 1, 1])
+  await archive.put(createArchivedRun('a', 2), files)
   expect(await countRows()).toEqual([1, 1, 0, 1, 1, 1])
   await archive.put(createArchivedRun('a', 2), files, models)
   expect(await archive.list()).toMatchObject([{ end: 'finished', hasModel: true }])

@@ -6,7 +6,7 @@ import { checkpointTables, deleteCheckpoints, selectByPrefix } from '../database
 import { database } from '../database/schema.ts'
 import { listExpiredKeys } from '../database/trash.ts'
 import { type ArchivedRun, buildArchiveEntry, type RunArchive, readArchivedRun } from './archive.ts'
-import { hasFinalResult } from './stored-run.ts'
+import { hasDiverged } from './stored-run.ts'
 
 /** A long list is read in slices of this length, between which the page responds. */
 const MAX_BLOCKING_MS = 40
@@ -32,9 +32,8 @@ export const databaseArchive: RunArchive = {
       const entry = buildArchiveEntry(run, files, storedRun, storedFiles?.insight)
       await database.runs.put({ ...entry.run, config: toStoredConfig(run.config) })
       await database.metrics.put(entry.files, run.id)
-      if (models && (await database.models.where(':id').equals(run.id).count()) === 0)
-        await database.models.put(models, run.id)
-      if (hasFinalResult(run)) await deleteCheckpoints(run.id)
+      if (models && !(await hasModel(run.id))) await database.models.put(models, run.id)
+      await deleteReplacedCheckpoints(run.id)
     }),
   files: (id) => database.metrics.get(id),
   models: (id) => database.models.get(id),
@@ -42,6 +41,24 @@ export const databaseArchive: RunArchive = {
     await database.runs.update(id, changes)
   },
   remove: removeRun,
+}
+
+const hasModel = async (id: string) => (await database.models.where(':id').equals(id).count()) > 0
+
+/**
+ * Deletes the checkpoints of a run if its stored result has replaced them, and returns whether it
+ * has. A finished run without its model needs them, because they are the only way to that model.
+ */
+export function deleteReplacedCheckpoints(id: string): Promise<boolean> {
+  return database.transaction('rw', runTables, async () => {
+    const run = await database.runs.get(id)
+    if (!run) return false
+    const isWhole = run.end === 'finished' && (await hasModel(id))
+    // A run that has diverged would diverge again.
+    if (!isWhole && !hasDiverged(run)) return false
+    await deleteCheckpoints(id)
+    return true
+  })
 }
 
 async function queryRuns(count = Number.POSITIVE_INFINITY): Promise<ArchivedRun[]> {

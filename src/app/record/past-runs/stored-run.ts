@@ -322,7 +322,3 @@ export function listSecondaryMetrics({
  */
 export const hasDiverged = ({ end, message }: Pick<StoredRun, 'end' | 'message'>): boolean =>
   end === 'failed' && message.includes(DIVERGED_MESSAGE)
-
-/** Whether there is no point in continuing a run. One that has diverged would diverge again. */
-export const hasFinalResult = (run: StoredRun): boolean =>
-  run.end === 'finished' || hasDiverged(run)
