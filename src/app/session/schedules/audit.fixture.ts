@@ -2,8 +2,7 @@
 
 import { gunzipSync } from 'node:zlib'
 import type { MetricEvent } from '../../../engine/index.ts'
-import type { RunFiles } from '../../record/database/schema.ts'
-import type { StoredRun } from '../../record/past-runs/stored-run.ts'
+import type { CheckpointKey, RunFiles, RunRecord } from '../../record/database/schema.ts'
 import type { Browser } from './browser.fixture.ts'
 
 /** Such as "worker 2, step 17". */
@@ -19,10 +18,17 @@ export class StorageAudit {
   /** The step of the newest whole checkpoint; 0 without one. */
   checkpointStep = 0
   storedStateCount = 0
+  hasReplacedStates = false
+  hasStatesWithoutRun = false
   keptEvents: MetricEvent[] = []
-  isFinished = false
+  records: RunRecord[] = []
+  /** Only a finished run with its model replaces the checkpoint. */
+  hasModel = false
   /** The user has chosen to go back to this step, until the run has been stored there. */
   private continuesFrom: { run: string; step: number } | null = null
+  /** The last name that the user has given, which a continued run inherits. */
+  private name: string | null = null
+  private readonly deletedIds = new Set<string>()
 
   constructor(
     private readonly browser: Browser,
@@ -34,31 +40,71 @@ export class StorageAudit {
     this.continuesFrom = { run, step }
   }
 
-  async check(): Promise<void> {
-    const { browser } = this
-    // Checkpoints are read first, because what replaces them is written first.
-    const states = await browser.readTable<[string, number], unknown>('tabswarm', 'checkpointParts')
-    const records = await browser.readTable<string, StoredRun>('tabswarm', 'runs')
-    const files = await browser.readTable<string, RunFiles>('tabswarm', 'metrics')
-    const lastNeededStep = this.continuesFrom?.step ?? Number.POSITIVE_INFINITY
-    if (!records.some(([id]) => id === this.continuesFrom?.run)) this.continuesFrom = null
+  get awaitsContinuation(): boolean {
+    return this.continuesFrom !== null
+  }
 
-    this.isFinished = records.some(([, { end }]) => end === 'finished')
-    const keys = states.map(([key]) => key)
-    const isWhole = ([run, step]: [string, number]) =>
+  onRenamed(name: string): void {
+    this.name = name
+  }
+
+  onDeleted(id: string): void {
+    this.deletedIds.add(id)
+  }
+
+  onRestored(id: string): void {
+    this.deletedIds.delete(id)
+  }
+
+  async check(): Promise<void> {
+    const { states, records, files, models } = await this.readTables()
+    const lastNeededStep = this.continuesFrom?.step ?? Number.POSITIVE_INFINITY
+    if (!records.has(this.continuesFrom?.run ?? '')) this.continuesFrom = null
+
+    this.records = [...records.values()]
+    this.checkUserChanges()
+    if (this.hasModel && models.size === 0) this.report('the model is lost')
+    this.hasModel = models.size > 0
+    for (const id of records.keys()) if (!files.has(id)) this.report('a run has no metrics')
+    for (const id of models.keys())
+      if (records.get(id)?.end !== 'finished') this.report('a model has no finished run')
+
+    const keys = [...states.keys()]
+    const isWhole = ([run, step]: CheckpointKey) =>
       keys.filter((key) => key[0] === run && key[1] === step).length === this.workerCount
     const checkpointStep = Math.max(0, ...keys.filter(isWhole).map(([, step]) => step))
     const isLost = checkpointStep < Math.min(this.checkpointStep, lastNeededStep)
-    if (isLost && !this.isFinished)
+    if (isLost && !this.hasModel)
       this.report(`the checkpoint of step ${this.checkpointStep} is lost`)
     this.checkpointStep = checkpointStep
     this.storedStateCount = keys.length
+    this.hasReplacedStates = keys.some(([run]) => models.has(run))
+    this.hasStatesWithoutRun = keys.filter(isWhole).some(([run]) => !records.has(run))
 
-    const events = files.flatMap(([, { metrics }]) => parseEvents(metrics))
+    const events = [...files.values()].flatMap(({ metrics }) => parseEvents(metrics))
     const keptSteps = new Set(listStepNames(events))
     const lost = listStepNames(this.keptEvents, lastNeededStep).find((name) => !keptSteps.has(name))
     if (lost) this.report(`the kept run has lost its metrics of ${lost}`)
     this.keptEvents = events
+  }
+
+  private checkUserChanges(): void {
+    const { records, name, deletedIds } = this
+    if (name !== null && !records.some((record) => record.name === name))
+      this.report('the name of the run is lost')
+    const trash = records.filter(({ deletedAtMs }) => deletedAtMs !== undefined)
+    if (trash.some(({ id }) => !deletedIds.has(id))) this.report('a run is in the trash undeleted')
+    else if (trash.length < deletedIds.size) this.report('a deleted run has left the trash')
+  }
+
+  private async readTables() {
+    const tables = await this.browser.readTables(['checkpointParts', 'runs', 'metrics', 'models'])
+    return {
+      states: tables[0] as Map<CheckpointKey, unknown>,
+      records: tables[1] as Map<string, RunRecord>,
+      files: tables[2] as Map<string, RunFiles>,
+      models: tables[3] as Map<string, unknown>,
+    }
   }
 }
 

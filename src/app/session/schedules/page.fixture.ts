@@ -12,23 +12,51 @@ import {
   listenForContinuations,
   requestContinuation,
 } from '../../lab/past-runs/continue-in-tabs.ts'
+import { wasStorageRefused } from '../../lab/past-runs/full-storage.ts'
 import { useInterruptedRun, watchInterruptedRuns } from '../../lab/past-runs/interrupted.ts'
 import { watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
-import { watchStoredRuns } from '../../lab/past-runs/stored-runs.ts'
+import {
+  moveRunToTrash,
+  renameRun,
+  restoreRun,
+  useStoredRuns,
+  watchStoredRuns,
+} from '../../lab/past-runs/stored-runs.ts'
+import { addInsight } from '../../lab/predictions/insight-store.ts'
 import { syncRoomToStore } from '../../lab/room/room-on-screen.ts'
 import { syncRunToStore } from '../../lab/run/run-on-screen.ts'
 import { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { useLab } from '../../lab/store.ts'
 import { storeCheckpointPart } from '../../lab/threads/common-checkpoint-store.ts'
 
-export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator'>) {
-  const tab = { room, coordinator } as Tab
-  const launch = ({ config, savedWorkers, earlierEvents }: LaunchRequest) =>
-    coordinator.start(config, savedWorkers, earlierEvents)
-  const worker = { post() {}, subscribeToRun() {}, unsubscribeFromRun() {} }
+/** @param tab null for a page that is in no room, and only manages the stored runs */
+export function startPage(tab: Pick<Tab, 'room' | 'coordinator'> | null) {
   storeRunsAutomatically()
   watchInterruptedRuns()
   void watchStoredRuns()
+  if (tab) joinRoom(tab as Tab)
+  return {
+    getScreen: useLab.getState,
+    getStoredRuns: useStoredRuns.getState,
+    getOffer: () => useInterruptedRun.getState().interrupted,
+    requestContinuation,
+    renameRun,
+    moveRunToTrash,
+    restoreRun,
+    wasStorageRefused,
+    addInsight,
+    async storeState(checkpoint: WorkerCheckpoint): Promise<void> {
+      const { isWhole } = await storeCheckpointPart(checkpoint)
+      if (isWhole) await storeRunUnderWay(checkpoint.run, checkpoint.state.steps)
+    },
+  }
+}
+
+function joinRoom(tab: Tab): void {
+  const { coordinator } = tab
+  const launch = ({ config, savedWorkers, earlierEvents }: LaunchRequest) =>
+    coordinator.start(config, savedWorkers, earlierEvents)
+  const worker = { post() {}, subscribeToRun() {}, unsubscribeFromRun() {} }
   syncRoomToStore(tab, { name: 'lobby', secret: '', isHome: true })
   syncRunToStore(
     coordinator,
@@ -37,13 +65,4 @@ export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator
   )
   watchRoomCheckpoints(tab)
   listenForContinuations({ tab, launch } as LabActions)
-  return {
-    getScreen: useLab.getState,
-    getOffer: () => useInterruptedRun.getState().interrupted,
-    requestContinuation,
-    async storeState(checkpoint: WorkerCheckpoint): Promise<void> {
-      const { isWhole } = await storeCheckpointPart(checkpoint)
-      if (isWhole) await storeRunUnderWay(checkpoint.run, checkpoint.state.steps)
-    },
-  }
 }

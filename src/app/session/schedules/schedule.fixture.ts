@@ -14,6 +14,7 @@ import { buildBaseModel, parseRunConfig, type StepEvent } from '../../../engine/
 import { createUniformRandom } from '../../../p2p/wire/messages.fixture.ts'
 import { listStepNames, StorageAudit } from './audit.fixture.ts'
 import { Browser } from './browser.fixture.ts'
+import { SecondTab } from './second-tab.fixture.ts'
 import { addWorker, STEPS } from './worker.fixture.ts'
 
 const MAX_SECONDS = 900
@@ -21,6 +22,7 @@ const AUDIT_EVERY_MS = 4_000
 const SHARE_OF_REFUSED_WRITES = 0.1
 const SHARE_WITH_LATE_FAULTS = 0.7
 const FIRST_CHECKPOINT_MS = 24_000
+const HOST_WAITS_FOR_TABS_MS = 120_000
 
 const runConfig = parseRunConfig({
   ...config,
@@ -33,12 +35,17 @@ const [firstState] = createWorkersFromModel(
 )
 const smallState = { ...firstState, algorithm: { vectors: {}, values: {} } }
 
+const weights = Float32Array.of(1)
+
 type OpenPage = ReturnType<Browser['openPage']> & { stopWorker(): void }
 
 export class Schedule {
   readonly problems: string[] = []
   readonly history: string[] = []
   readonly audit: StorageAudit
+  readonly secondTab: SecondTab
+  /** Whether the browser has refused writes at any time. */
+  wasQuotaFull = false
   private readonly browser = new Browser()
   private readonly uniform: () => number
   private readonly workerCount: number
@@ -50,6 +57,8 @@ export class Schedule {
   private readonly endedRuns = new Set<string>()
   /** The page that has begun or continued the run. While it is open, no metrics may be missing. */
   private founder: Page | null = null
+  /** If set, each page closes this long after it has seen the run finish. */
+  private closesAfterFinishMs: number | null = null
 
   constructor(
     private readonly world: ReturnType<typeof freshWorld>,
@@ -63,6 +72,7 @@ export class Schedule {
     this.audit = new StorageAudit(this.browser, this.workerCount, (problem) =>
       this.problems.push(problem),
     )
+    this.secondTab = new SecondTab(this.browser, this.audit, world.settle)
   }
 
   async start(): Promise<void> {
@@ -115,6 +125,43 @@ export class Schedule {
     killAndContinue: () => this.restartBrowser(),
   }
 
+  /** Does what a user may do now with the run or its record, or fills or frees the storage. */
+  async injectStorageFault(): Promise<void> {
+    const waitMs = Math.floor(this.uniform() * this.pick([100, 2_000, 10_000]))
+    await this.wait(waitMs)
+    const faults = { ...this.listStorageFaults(), ...this.secondTab.listActions() }
+    const name = this.pick(Object.keys(faults))
+    this.history.push(`after ${waitMs} ms: ${name}`)
+    await faults[name]()
+  }
+
+  private listStorageFaults(): Record<string, () => unknown> {
+    const faults: Record<string, () => unknown> = {
+      [this.browser.isQuotaFull ? 'freeQuota' : 'fillQuota']: () => {
+        this.browser.isQuotaFull = !this.browser.isQuotaFull
+        this.wasQuotaFull = true
+      },
+    }
+    if (this.openPages.size === 0) return faults
+    const page = this.pick([...this.openPages.keys()])
+    if (this.isUnderWay) {
+      // It is refused if the page has no host at the moment.
+      faults.stop = () => void page.coordinator.stop().catch(() => {})
+      faults.closeDuringLastWrite = () => {
+        this.closesAfterFinishMs = this.pick([0, 1, 3, 10])
+      }
+    } else if (this.openPages.get(page)?.getOffer()) faults.continue = () => this.continueIn(page)
+    return faults
+  }
+
+  /** Frees the storage and restores what was deleted, so that everything can be checked. */
+  async undoStorageFaults(): Promise<void> {
+    this.browser.isQuotaFull = false
+    await this.wait(this.audit.awaitsContinuation ? HOST_WAITS_FOR_TABS_MS : 2_000)
+    await this.secondTab.restoreAll()
+    await this.wait(2_000)
+  }
+
   private get isUnderWay(): boolean {
     const runs = [...this.openPages.keys()].map(({ coordinator }) => coordinator.getState().run)
     return runs.some((run) => run !== null && isActive(run))
@@ -140,7 +187,9 @@ export class Schedule {
 
       const shownSteps = this.listShownSteps(page)
       const unkept = shownSteps.find((name) => !keptSteps.has(name))
-      if (unkept) this.problems.push(`the kept run lacks ${unkept}`)
+      // A page that could not store the run has told its user so.
+      const isWarned = run && this.openPages.get(page)?.wasStorageRefused(run)
+      if (unkept && !isWarned) this.problems.push(`the kept run lacks ${unkept}`)
       const beginsAtFirstStep = (names: string[]) => names.some((name) => name.endsWith('step 1'))
       if (
         shownSteps.length > 0 &&
@@ -161,7 +210,9 @@ export class Schedule {
   }
 
   private listShownSteps(page: Page): string[] {
-    return listStepNames(this.openPages.get(page)?.getScreen().metrics.events() ?? [])
+    const screen = this.openPages.get(page)?.getScreen()
+    // A page that opens after the end of a run may get its metrics, but does not show it.
+    return screen?.run ? listStepNames(screen.metrics.events()) : []
   }
 
   private pick<Item>(items: readonly Item[]): Item {
@@ -185,18 +236,29 @@ export class Schedule {
     const { coordinator } = page
     coordinator.updateAbout({ browser: 'the same' })
     const script = this.browser.openPage(page)
-    const stopWorker = addWorker(page, (steps) => {
+    const storeState = (steps: number) => {
       if (this.uniform() < SHARE_OF_REFUSED_WRITES) return
       const { run, rank: worker } = page
       const state = { ...smallState, steps }
       script.storeState({ run, worker, workerCount: this.workerCount, state }).catch((error) => {
-        if (this.openPages.has(page)) this.problems.push(`a state was not stored: ${error}`)
+        if (this.openPages.has(page) && !this.wasQuotaFull)
+          this.problems.push(`a state was not stored: ${error}`)
       })
-    })
+    }
+    const onFinalModels = () => {
+      const models = { rank: page.rank, step: STEPS, own: weights, averaged: weights }
+      script.addInsight(page.run, { type: 'models', ...models })
+    }
+    const stopWorker = addWorker(page, { storeState, onFinalModels })
     coordinator.subscribe(({ run }) => {
       if (!run || !this.openPages.has(page)) return
       if (isActive(run)) this.runByPage.set(page, run.id)
       else this.endedRuns.add(run.id)
+      if (run.phase === 'finished' && this.closesAfterFinishMs !== null)
+        setTimeout(
+          () => this.openPages.has(page) && this.close(page, 'leave'),
+          this.closesAfterFinishMs,
+        )
     })
     this.watchCounters(page)
     const opened = { ...script, stopWorker }
@@ -247,15 +309,20 @@ export class Schedule {
   private async restartBrowser(): Promise<void> {
     this.closeAll()
     const pages = Array.from({ length: this.workerCount }, () => this.world.enter())
-    const scripts = pages.map((page) => this.open(page))
+    for (const page of pages) this.open(page)
     await this.wait(8_000)
-    const { getOffer, requestContinuation } = this.pick(scripts)
-    const offer = getOffer()
-    if (!offer) return
+    await this.continueIn(this.pick(pages))
+  }
+
+  private async continueIn(page: Page): Promise<void> {
+    const script = this.openPages.get(page)
+    const offer = script?.getOffer()
+    const host = [...this.openPages.keys()].find(({ room }) => room.isHost)
+    if (!script || !offer || !host || page.room.getState().hostId !== host.id) return
     this.history.push(`continued from step ${offer.step}`)
-    this.founder = pages.find(({ room }) => room.isHost) ?? null
+    this.founder = host
     this.audit.onContinue(offer.run.id, offer.step)
-    requestContinuation(offer)
+    script.requestContinuation(offer)
     await this.wait(1)
   }
 }

@@ -8,8 +8,13 @@ import { InterruptedRound, ringMatrix } from '../../../p2p/memory/swarm.fixture.
 export const STEPS = 24
 const STEP_MS = 2_000
 
+interface WorkerListener {
+  storeState(steps: number): void
+  onFinalModels(): void
+}
+
 /** Follows the orders of its page, and mixes a vector with its neighbors in every step. */
-export function addWorker(page: Page, storeState: (steps: number) => void): () => void {
+export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListener): () => void {
   const { room, coordinator } = page
   let exchange: Exchange | null = null
   let checkpointStep: number | null = null
@@ -35,6 +40,7 @@ export function addWorker(page: Page, storeState: (steps: number) => void): () =
         if (page.step === STEPS) {
           await own.average([{ kind: 'evaluation', values: new Float32Array(1) }])
           hasFinished = true
+          onFinalModels()
           page.finish()
         } else {
           await own.mix([{ kind: 'model', values: new Float32Array(1) }])
