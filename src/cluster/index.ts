@@ -37,6 +37,7 @@ export {
 } from './coordinator/plan.ts'
 export type { HostRequest } from './coordinator/room-extras.ts'
 export {
+  collectStates,
   type Run,
   type RunPhase,
   RunRefused,
@@ -148,7 +149,7 @@ export { findStepsToLoss, scoreStepsToLoss, smoothLosses } from './results/steps
 export { RunningSummary, type RunSummary, summarizeRun } from './results/summary.ts'
 export { watchForWarnings } from './results/warnings.ts'
 export { countUsefulThreads, placeSimulation } from './simulation/placement.ts'
-export { readSavedWorker, simulate } from './simulation/simulation.ts'
+export { countWorkers, readSavedWorker, simulate } from './simulation/simulation.ts'
 export type { SavedWorkers, SimulatedWorkerState } from './simulation/types.ts'
 export type { SimulationResult } from './simulation/whole-run.ts'
 export type { AutomationState, LabAutomation } from './tab/automation.ts'

@@ -6,6 +6,7 @@
 
 import {
   type AutomationState,
+  collectStates,
   encodeBase64,
   type LabAutomation,
   packWorker,
@@ -76,8 +77,8 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       while (!tab.doAllTabsHaveShards) await sleep(SHARD_POLL_INTERVAL_MS)
     },
     checkpoints: {
-      restore(config) {
-        tab.coordinator.startFromCheckpoint(config, config.workers)
+      restore(config, workerCount = config.workers) {
+        tab.coordinator.startFromCheckpoint(config, workerCount)
         leaveStartPage()
       },
       async continueRun(runId) {
@@ -93,6 +94,10 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       async saveOwn(part) {
         const worker = await tab.coordinator.saveOwn(part)
         return worker ? packWorker(worker) : []
+      },
+      async saveAll() {
+        const workers = await collectStates(tab.coordinator)
+        return Promise.all(workers.map((worker) => packWorker(worker)))
       },
       /**
        * Restores this tab's own worker from a packed state, which is fetched from `url` in ranges.

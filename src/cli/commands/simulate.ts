@@ -9,6 +9,7 @@ import { Command } from 'commander'
 import {
   checkMemory,
   countUsefulThreads,
+  countWorkers,
   placeSimulation,
   type SimulationResult,
 } from '../../cluster/index.ts'
@@ -37,6 +38,7 @@ import { formatBottleneckLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
 import type { InterruptedRun } from '../runs/types.ts'
 import { getMachineMemory } from '../system/memory.ts'
+import { terminalCommand } from '../system/paths.ts'
 import { nodeBackendOptions } from '../system/tunings.ts'
 import { createLocalDataAccess } from '../threads/local-data-access.ts'
 import { startSimulationThread } from '../threads/start-thread.ts'
@@ -145,6 +147,13 @@ export async function simulateInProcess(
   { extras, config, shards, savedWorkers, progress, recorder }: RunToTrain,
   { links, ...flags }: { threads?: number; links?: LinkModel },
 ): Promise<SimulationResult> {
+  if (countWorkers(config, savedWorkers) > config.workers)
+    throw new ConfigError([
+      {
+        field: '--resume',
+        message: `got a run that further workers have joined, which a simulation cannot have. Continue it with ${terminalCommand} run --resume`,
+      },
+    ])
   const { signal } = recorder
   const openDataset = (name: string) =>
     ensureDataset(name, {

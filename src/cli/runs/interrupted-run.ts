@@ -165,7 +165,8 @@ export async function readFolderCheckpoint(folder: string): Promise<OpenedCheckp
 async function readCheckpointFile(file: string): Promise<OpenedCheckpoint> {
   try {
     const checkpoint = await openCheckpoint(await openRangeReader(file))
-    for (let rank = 0; rank < checkpoint.config.workers; rank++) await checkpoint.readWorker(rank)
+    for (let rank = 0; rank < checkpoint.readWorker.workerCount; rank++)
+      await checkpoint.readWorker(rank)
     return checkpoint
   } catch (error) {
     throw error instanceof CheckpointError ? new CheckpointError(`${file} ${error.message}`) : error

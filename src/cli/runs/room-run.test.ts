@@ -1,7 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import type { SimulatedWorkerState } from '../../cluster/index.ts'
-import { parseRunConfig } from '../../engine/index.ts'
-import { advanceCheckpointState, runInRoom } from './room-run.ts'
+import { advanceCheckpointState } from './room-run.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -57,35 +55,4 @@ it('stops an interrupted run without a checkpoint if it has not begun, saves not
   expect(await steered(['preparing'], { interruptedFrom: 0 })).toEqual(['0 stop'])
   expect(await steered(running(4), { interruptedFrom: 3, saves: false })).toEqual(['3 stop'])
   expect(await steered(running(9), { interruptedFrom: 0 })).toEqual(['0 pause', '7 stop'])
-})
-
-/** Ends a run that began with two workers, and returns those of its last checkpoint. */
-async function saveAtEnd(workersNow: number): Promise<SimulatedWorkerState[]> {
-  const saved: SimulatedWorkerState[] = []
-  const members = [0, 1].map((rank) => ({
-    hasWorker: (worker: number) => worker === rank,
-    saveOwn: async () => ({ steps: 4 }) as SimulatedWorkerState,
-    restoreOwn: vi.fn(),
-  }))
-  const run = { id: 'run', phase: 'finished', backends: [null, null, null], events: [] }
-  const room = {
-    start: vi.fn(),
-    sendCommand: vi.fn(),
-    poll: async () => ({ ...run, workers: workersNow }),
-    listMembers: () => members,
-  }
-  await runInRoom(room, parseRunConfig({ workers: 2 }), {
-    onEvent: vi.fn(),
-    signal: new AbortController().signal,
-    savesEnd: true,
-    async onSave(workers) {
-      for await (const worker of workers) saved.push(worker)
-    },
-  })
-  return saved
-}
-
-it('takes no checkpoint that lacks a worker that has joined, until that one has left', async () => {
-  await expect(saveAtEnd(3)).rejects.toThrow('the run has 3 workers now')
-  expect(await saveAtEnd(2)).toHaveLength(2)
 })

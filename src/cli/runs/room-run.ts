@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
+  countWorkers,
   RunningSummary,
   type RunSummary,
   readSavedWorker,
@@ -13,12 +14,12 @@ import {
 } from '../../cluster/index.ts'
 import {
   type BackendChoice,
-  getErrorMessage,
   logIgnored,
   type MetricEvent,
   type RunConfig,
 } from '../../engine/index.ts'
-import { CheckpointSkipped, type RunRecorder } from './results.ts'
+import type { RunRecorder } from './results.ts'
+import { collectWorkerStates, findMemberWithWorker, type RoomWorkers } from './room-states.ts'
 
 const POLL_MS = 250
 /**
@@ -26,22 +27,8 @@ const POLL_MS = 250
  * within these limits.
  */
 const CHECKPOINT_INTERVAL = { minMs: 30_000, maxMs: 900_000, costFactor: 100 }
-/**
- * How long workers may take to finish their round after an interrupt, and also how long each may
- * take to report its state.
- */
+/** How long workers may take to finish their round after an interrupt. */
 const PAUSE_TIMEOUT_MS = 60_000
-
-/**
- * One tab or headless worker. Its worker's state goes straight to this process, and never through
- * the room.
- */
-export interface RoomMember {
-  hasWorker(worker: number): boolean | Promise<boolean>
-  /** Returns the state of this member's worker. */
-  saveOwn(): Promise<SimulatedWorkerState | null>
-  restoreOwn(worker: SimulatedWorkerState): unknown
-}
 
 type RunCommand = 'pause' | 'resume' | 'stop'
 
@@ -62,15 +49,14 @@ export type RecoveryOutcome =
   | { type: 'restart'; step: number; saved?: SavedWorkers }
 
 /** The controls of a room that this process has opened. */
-export interface RoomController {
-  /** @param isRestored whether each worker waits to be given its saved state */
-  start(isRestored: boolean): unknown
+export interface RoomController extends RoomWorkers {
+  /** With saved workers, each worker then waits to be given its state. */
+  start(savedWorkers?: SavedWorkers): unknown
   /**
    * Returns the run once it exists, with the metrics since the last call. Throws if it has failed.
    */
   poll(): Promise<RunSnapshot | null>
   sendCommand(command: RunCommand): Promise<unknown>
-  listMembers(): RoomMember[]
   /** After a crash, opens the room again. Null if nothing has crashed. */
   recoverIfCrashed?(): Promise<RecoveryOutcome | null>
 }
@@ -102,7 +88,7 @@ export async function runInRoom(
     name: 'training',
     saveAtMs: performance.now() + CHECKPOINT_INTERVAL.minMs,
   }
-  await room.start(savedWorkers !== undefined)
+  await room.start(savedWorkers)
   for (; ; await sleep(POLL_MS)) {
     const recovery = await room.recoverIfCrashed?.()
     if (recovery) {
@@ -118,14 +104,15 @@ export async function runInRoom(
     }
     if (recovery?.type === 'restart') {
       restoreReadyWorkers = createWorkerRestorer(room, config, recovery.saved)
-      await room.start(recovery.saved !== undefined)
+      await room.start(recovery.saved)
     }
     const run = await room.poll()
     if (!run) continue
     await restoreReadyWorkers()
     const summary = forwardEvents(run)
     const saveCheckpoint =
-      listener.onSave && (async () => listener.onSave?.(collectWorkerStates(room, config, run)))
+      listener.onSave &&
+      (async () => listener.onSave?.(collectWorkerStates(room, config, run.workers)))
     if (run.phase === 'finished' && listener.savesEnd) await saveCheckpoint?.()
     if (summary && (run.phase === 'finished' || run.phase === 'stopped')) {
       const result = summary.build(run.phase)
@@ -178,12 +165,13 @@ export async function advanceCheckpointState(
  */
 function createWorkerRestorer(
   room: RoomController,
-  { workers }: RunConfig,
+  config: RunConfig,
   savedWorkers?: SavedWorkers,
 ): () => Promise<void> {
-  let nextRank = savedWorkers ? 0 : workers
+  const workerCount = savedWorkers ? countWorkers(config, savedWorkers) : 0
+  let nextRank = 0
   return async () => {
-    for (; nextRank < workers; nextRank++) {
+    for (; nextRank < workerCount; nextRank++) {
       const member = await findMemberWithWorker(room, nextRank)
       if (!member) return
       await member.restoreOwn(
@@ -217,48 +205,5 @@ function createEventForwarder(
       listener.onEvent(event)
     }
     return summary
-  }
-}
-
-async function findMemberWithWorker(
-  room: RoomController,
-  worker: number,
-): Promise<RoomMember | null> {
-  for (const member of room.listMembers()) if (await member.hasWorker(worker)) return member
-  return null
-}
-
-/**
- * Yields the state of each worker. Throws if a worker is missing, so that the previous checkpoint
- * is kept.
- */
-async function* collectWorkerStates(
-  room: RoomController,
-  { workers }: RunConfig,
-  run: RunSnapshot,
-): AsyncGenerator<SimulatedWorkerState> {
-  // A run can continue only with the workers that it began with. Their states alone do not fit
-  // together while they exchange with a further one: trackers and residuals lack its share.
-  if (run.workers > workers)
-    throw new CheckpointSkipped(
-      `no checkpoint was written, because the run has ${run.workers} workers now, and can continue only with the ${workers} that it began with; an earlier one stays, and checkpoints resume when those that joined have left`,
-    )
-  let commonStepCount: number | undefined
-  for (let rank = 0; rank < workers; rank++) {
-    const member = await findMemberWithWorker(room, rank)
-    const workerState = await Promise.race([
-      member?.saveOwn(),
-      sleep(PAUSE_TIMEOUT_MS, null, { ref: false }),
-    ]).catch((error) => {
-      throw new CheckpointSkipped(
-        `no checkpoint was written, because worker ${rank} could not be read (${getErrorMessage(error).split('\n')[0]}); an earlier one stays`,
-      )
-    })
-    commonStepCount ??= workerState?.steps
-    if (!workerState || workerState.steps !== commonStepCount)
-      throw new CheckpointSkipped(
-        `no checkpoint was written, because worker ${rank} is away; an earlier one stays`,
-      )
-    yield workerState
   }
 }

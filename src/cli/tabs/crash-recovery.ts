@@ -6,7 +6,7 @@
  */
 
 import type { Page } from 'playwright'
-import { readSavedWorker, type SavedWorkers } from '../../cluster/index.ts'
+import { countWorkers, readSavedWorker, type SavedWorkers } from '../../cluster/index.ts'
 import { getDataTraits, type RunConfig } from '../../engine/index.ts'
 import type { RecoveryOutcome, RoomListener } from '../runs/room-run.ts'
 import { TabsError } from './pages.ts'
@@ -20,7 +20,7 @@ const OUT_OF_MEMORY_ADVICE = 'Memory may have run out: take fewer workers or a s
 interface ReopenableTabs {
   readonly hasCrashedTab: boolean
   /** Returns the new tabs. The first is the host, which coordinates the others. */
-  reopen(signal?: AbortSignal): Promise<Page[]>
+  reopen(signal: AbortSignal, count: number): Promise<Page[]>
 }
 
 export class CrashRecovery {
@@ -57,20 +57,22 @@ export class CrashRecovery {
     if (this.recoveryCount > MAX_RECOVERIES)
       throw new TabsError(`a tab crashed ${this.recoveryCount} times. ${OUT_OF_MEMORY_ADVICE}`)
     const elapsedMs = performance.now() - this.startedAtMs
-    const [host] = await this.tabs.reopen(signal)
+    const workersOnDisk = await loadCheckpoint?.()
+    const savedWorkers = workersOnDisk ?? this.initialWorkers
+    const workerCount = countWorkers(this.config, savedWorkers)
+    const [host] = await this.tabs.reopen(signal, workerCount)
     this.follower.followContinuation(host)
+    // The browser's checkpoint is from before any further worker joined.
     const continuation = await host.evaluate(
       (runId) => (runId ? window.lab.checkpoints.continueRun(runId) : null),
-      this.follower.runId,
+      workerCount > this.config.workers ? null : this.follower.runId,
     )
     if (continuation) {
       this.follower.runId = continuation.runId
       return { type: 'continued', step: continuation.step }
     }
-    const workersOnDisk = await loadCheckpoint?.()
     if (!workersOnDisk && elapsedMs > MAX_REPEATED_TRAINING_MS)
       throw new TabsError(`a tab crashed, and the run has no checkpoint. ${OUT_OF_MEMORY_ADVICE}`)
-    const savedWorkers = workersOnDisk ?? this.initialWorkers
     const firstWorker = await readSavedWorker(savedWorkers, 0)
     return {
       type: 'restart',

@@ -3,7 +3,7 @@
  * passes progress, models and a screenshot to the recorder of the results.
  */
 
-import { readSafetensors } from '../../cluster/index.ts'
+import { countWorkers, readSafetensors } from '../../cluster/index.ts'
 import {
   type BackendChoice,
   getErrorMessage,
@@ -18,14 +18,14 @@ import { launchChromium } from '../system/chromium.ts'
 import { TabCluster } from './tab-cluster.ts'
 
 /**
- * Opens `config.workers` tabs in a new room, and trains.
+ * Opens a tab for each worker in a new room, and trains.
  * @throws TabsError; the signal's reason if it fires before training
  */
 export async function runInTabs(
   { config, shards, savedWorkers, progress, recorder }: RunToTrain,
   browserChoice: BrowserChoice,
 ): Promise<RecordedRun> {
-  const { workers } = config
+  const workers = countWorkers(config, savedWorkers)
   const usesCpuBackend = ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
   const softwareGpu = browserChoice.softwareGpu || usesCpuBackend
   // After Ctrl-C the browser stays open, so that the results so far can be read.

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, BrowserContext, Page } from 'playwright'
-import type { RunSummary, SavedWorkers } from '../../cluster/index.ts'
+import { countWorkers, type RunSummary, type SavedWorkers } from '../../cluster/index.ts'
 import {
   type Examples,
   logIgnored,
@@ -106,9 +106,8 @@ export class TabCluster {
   }
 
   /** Replaces all tabs by new ones. The browser's storage stays. */
-  async reopen(signal?: AbortSignal): Promise<Page[]> {
-    const count = this.pages.length
-    await Promise.all(this.pages.map((page) => page.close()))
+  async reopen(signal?: AbortSignal, count = this.pages.length): Promise<Page[]> {
+    await Promise.all(this.context.pages().map((page) => page.close()))
     this.hasCrashedTab = false
     this.openedPages = await openTabs(this.context, this.url, {
       count,
@@ -215,6 +214,14 @@ export class TabCluster {
     return this.closing
   }
 
+  private async findHostPage(): Promise<Page> {
+    for (const page of this.context.pages()) {
+      const state = await readPageState(page).catch(() => null)
+      if (state?.room.members.some(({ self, host }) => self && host)) return page
+    }
+    throw new TabsError('the host of the room is in another browser')
+  }
+
   /** Runs a task with the first open tab, and rewords Playwright's errors for the user. */
   private async runInFirstTab<Result>(
     work: (page: Page) => Promise<Result>,
@@ -240,9 +247,12 @@ export class TabCluster {
     const recovery = new CrashRecovery(this, follower, config, savedWorkers)
     return {
       recoverIfCrashed: async () => (recovery.shouldRecover ? recovery.recover(listener) : null),
-      start: (isRestored) =>
-        isRestored
-          ? follower.page.evaluate((config) => window.lab.checkpoints.restore(config), config)
+      start: (saved) =>
+        saved
+          ? follower.page.evaluate(
+              ({ config, count }) => window.lab.checkpoints.restore(config, count),
+              { config, count: countWorkers(config, saved) },
+            )
           : follower.page.evaluate(
               (config) => window.lab.start(config, { simulated: false }),
               toStoredConfig(config),
@@ -266,7 +276,9 @@ export class TabCluster {
         return run
       },
       sendCommand: (command) => follower.page.evaluate((command) => window.lab[command](), command),
-      listMembers: () => this.pages.map(this.stateTransfer.createRoomMember),
+      // The user may have opened further tabs in this browser's window.
+      listMembers: () => this.context.pages().map(this.stateTransfer.createRoomMember),
+      saveThroughRoom: async () => this.stateTransfer.saveAll(await this.findHostPage()),
     }
   }
 }

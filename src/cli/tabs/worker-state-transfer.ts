@@ -8,9 +8,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { Router } from 'express'
-import type { Page } from 'playwright'
+import type { JSHandle, Page } from 'playwright'
 import { packWorker, type SimulatedWorkerState, unpackWorker } from '../../cluster/index.ts'
-import type { RoomMember } from '../runs/room-run.ts'
+import type { RoomMember } from '../runs/room-states.ts'
 
 export class WorkerStateTransfer {
   /** The chunks received so far, by the secret URL to which a page has been told to send them. */
@@ -48,6 +48,16 @@ export class WorkerStateTransfer {
     saveOwn: () => this.save(page),
     restoreOwn: (worker) => this.restore(page, worker),
   })
+
+  /** Has the page of the room's host collect the states of all workers. */
+  async saveAll(host: Page): Promise<SimulatedWorkerState[]> {
+    const packedStates = await host.evaluateHandle(() => window.lab.checkpoints.saveAll())
+    const states: SimulatedWorkerState[] = []
+    for (const pieces of (await packedStates.getProperties()).values())
+      states.push((await this.upload(host, pieces)) as SimulatedWorkerState)
+    await packedStates.dispose()
+    return states
+  }
 
   private async restore(page: Page, worker: SimulatedWorkerState): Promise<void> {
     const url = `/states/${randomUUID()}`
@@ -93,9 +103,17 @@ export class WorkerStateTransfer {
   }
 
   private async savePart(page: Page, part: number): Promise<SimulatedWorkerState | null> {
+    const pieces = await page.evaluateHandle((part) => window.lab.checkpoints.saveOwn(part), part)
+    return this.upload(page, pieces)
+  }
+
+  /** Moves a packed state from a page into this process. Returns null if it has no pieces. */
+  private async upload(
+    page: Page,
+    pieces: JSHandle<Uint8Array<ArrayBuffer>[]>,
+  ): Promise<SimulatedWorkerState | null> {
     const url = `/states/${randomUUID()}`
     const chunks: Buffer<ArrayBuffer>[] = []
-    const pieces = await page.evaluateHandle((part) => window.lab.checkpoints.saveOwn(part), part)
     this.uploadsByUrl.set(url, chunks)
     try {
       // An idle page collects no garbage. Its blobs would stay in memory, until the browser refuses

@@ -7,6 +7,7 @@
 
 import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { collectStates, countWorkers } from '../../cluster/index.ts'
 import { type MetricEvent, usesBackbone } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 import type { RunToTrain } from '../runs/planned-run.ts'
@@ -26,7 +27,7 @@ class HeadlessRunError extends Error {
 }
 
 /**
- * Trains `config.workers` workers without a browser, in a new room, over WebRTC.
+ * Trains the run's workers without a browser, in a new room, over WebRTC.
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
 export async function runHeadless({
@@ -43,7 +44,7 @@ export async function runHeadless({
   const workers = startHeadlessWorkers({
     invitation,
     extras: extras.room,
-    count: config.workers,
+    count: countWorkers(config, savedWorkers),
     getWorkerName: () => 'Worker',
     cores: availableParallelism(),
     backend: 'auto',
@@ -66,9 +67,9 @@ export async function runHeadless({
     const unreadEvents: MetricEvent[] = []
     coordinator.onMetrics((events) => unreadEvents.push(...events))
     const roomController: RoomController = {
-      start: (isRestored) =>
-        isRestored
-          ? coordinator.startFromCheckpoint(config, config.workers)
+      start: (saved) =>
+        saved
+          ? coordinator.startFromCheckpoint(config, countWorkers(config, saved))
           : coordinator.start(config),
       async poll() {
         threadFailure.signal.throwIfAborted()
@@ -87,6 +88,7 @@ export async function runHeadless({
       },
       sendCommand: (command) => coordinator[command](),
       listMembers: () => workers.map(({ tab }) => tab.coordinator),
+      saveThroughRoom: () => collectStates(coordinator),
     }
     const summary = await runInRoom(roomController, config, recorder, savedWorkers)
     for (const { models } of workers) if (models) recorder.onInsight(models)

@@ -15,7 +15,7 @@ import {
   toStoredConfig,
   yieldToMessages,
 } from '../../engine/index.ts'
-import { crc32, type LinkModel } from '../../p2p/index.ts'
+import { crc32, type LinkModel, MAX_TABS } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import { checkpointSchema, workerStateSchema } from './checkpoint-schema.ts'
 import { buildNpyHeader, isSavedArray, readNpy, type SavedArray } from './npy.ts'
@@ -30,7 +30,7 @@ export interface Checkpoint {
   config: RunConfig
   /** The simulated network, if time is simulated. */
   links?: LinkModel
-  /** States of the workers, by rank. */
+  /** States of the workers, by rank. Those that have joined follow the first `config.workers`. */
   workers: SimulatedWorkerState[]
   /** The last event of each type and worker, from which the summary continues. */
   events: MetricEvent[]
@@ -49,7 +49,7 @@ export interface OpenedCheckpoint extends Omit<Checkpoint, 'workers'> {
   /** Number of gradient steps that all workers have done. */
   steps: number
   /** Reads a worker from the file, again at each call. @throws CheckpointError */
-  readWorker(rank: number): Promise<SimulatedWorkerState>
+  readWorker: { (rank: number): Promise<SimulatedWorkerState>; workerCount: number }
 }
 
 /**
@@ -202,7 +202,7 @@ export const unpackWorker = async (file: RangeReadable): Promise<SimulatedWorker
 export async function readCheckpoint(file: RangeReadable): Promise<Checkpoint> {
   const { readWorker, steps, ...otherFields } = await openCheckpoint(file)
   const workers: SimulatedWorkerState[] = []
-  for (let rank = 0; rank < otherFields.config.workers; rank++) workers.push(await readWorker(rank))
+  for (let rank = 0; rank < readWorker.workerCount; rank++) workers.push(await readWorker(rank))
   return { ...otherFields, workers }
 }
 
@@ -269,23 +269,26 @@ export async function openCheckpoint(file: RangeReadable): Promise<OpenedCheckpo
     const { config, metricsBytes, workers, ...otherFields } = checkpointSchema.parse(runJson)
     const parsedConfig = readPastConfig(config)
     const workerCount = workers.length
-    if (workerCount !== parsedConfig.workers)
+    if (workerCount < parsedConfig.workers)
       throw new CheckpointError(`has ${workerCount} workers for a run of ${parsedConfig.workers}`)
+    if (workerCount > Math.max(parsedConfig.workers, MAX_TABS))
+      throw new CheckpointError(`has ${workerCount} workers, and a room holds ${MAX_TABS}`)
+    const readWorker = async (rank: number) => {
+      // A worker that is read again counts once.
+      totalReadBytes -= readBytesByWorker[rank] ?? 0
+      readBytesByWorker[rank] = 0
+      try {
+        return workerStateSchema.parse(await restoreArrays(workers[rank], rank))
+      } catch (error) {
+        throw toCheckpointError(error)
+      }
+    }
     return {
       ...otherFields,
       config: parsedConfig,
       metrics: metricsBytes ?? (await readVerified(METRICS_ENTRY)),
       steps: workers[0].steps,
-      readWorker: async (rank) => {
-        // A worker that is read again counts once.
-        totalReadBytes -= readBytesByWorker[rank] ?? 0
-        readBytesByWorker[rank] = 0
-        try {
-          return workerStateSchema.parse(await restoreArrays(workers[rank], rank))
-        } catch (error) {
-          throw toCheckpointError(error)
-        }
-      },
+      readWorker: Object.assign(readWorker, { workerCount }),
     }
   } catch (error) {
     throw toCheckpointError(error)

@@ -82,10 +82,10 @@ export class CheckpointRelay {
       throw new RunRefused(
         'In a run with secure aggregation or differential privacy, each worker’s state stays on its device. Every tab stores its own, and comes back with it after a reload.',
       )
-    if (roster.members.length !== run.config.workers || run.workers.some(({ lost }) => lost))
-      throw new RunRefused(
-        'A run can be saved only with the workers that it began with: some have come or gone since.',
-      )
+    // A worker's number decides its shard, so a checkpoint cannot skip one.
+    const neededCount = Math.max(run.config.workers, roster.members.length)
+    if (run.workers.slice(0, neededCount).some(({ lost }) => lost))
+      throw new RunRefused('A run cannot be saved while one of its workers is away.')
     if (wasRunning) await this.coordinator.pause()
     try {
       await this.waitFor((phase) => phase === 'paused')
@@ -99,7 +99,10 @@ export class CheckpointRelay {
         checkPackedSize(await packWorker(this.receivedStates.get(selfId) as SimulatedWorkerState))
       }
       await this.waitFor(() => roster.members.every((id) => this.receivedStates.has(id)))
-      await writeFile(roster.members.flatMap((id) => this.receivedStates.get(id) ?? []))
+      const states = roster.members.flatMap((id) => this.receivedStates.get(id) ?? [])
+      if (states.some(({ steps }) => steps !== states[0].steps))
+        throw new RunRefused('A worker has just joined. Let the run go on, and save it again.')
+      await writeFile(states)
     } finally {
       this.receivedStates.clear()
       this.coordinator.setSaving({ isSaving: false })

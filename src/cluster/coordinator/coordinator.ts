@@ -246,9 +246,10 @@ export class RunCoordinator implements Run {
   ): void {
     if (!this.hasHostRights)
       throw new RunRefused('Only the host can open a checkpoint for the room.')
+    const joinedCount = Math.max(0, workerCount - (config.workers ?? workerCount))
     const refusal = this.host.startRun(
       config,
-      { type: 'checkpoint', workerCount },
+      { type: 'checkpoint', workerCount, joinedCount },
       this.room.selfId,
     )
     if (refusal) throw new RunRefused(refusal)

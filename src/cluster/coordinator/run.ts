@@ -26,6 +26,13 @@ export interface Run {
   save(write: (workers: SimulatedWorkerState[]) => Promise<void>): Promise<void>
 }
 
+/** Returns the states of all workers of a run under way. */
+export async function collectStates(run: Pick<Run, 'save'>): Promise<SimulatedWorkerState[]> {
+  const states: SimulatedWorkerState[] = []
+  await run.save(async (workers) => void states.push(...workers))
+  return states
+}
+
 /** Everything but the metrics of a run, as an immutable snapshot. */
 export interface RunState {
   id: string

@@ -67,6 +67,14 @@ describe('starting', () => {
       expect(page.orders).toMatchObject([{ type: 'prepare', joins: false, restored: true }])
   })
 
+  it('from a checkpoint with a worker that has joined keeps the shards of the first ones', async () => {
+    const pages = await world.join(3)
+    pages[0].coordinator.startFromCheckpoint({ ...config, workers: 2 }, 3)
+    await world.settle()
+    for (const page of pages)
+      expect(page.orders).toMatchObject([{ joins: false, restored: true, config: { workers: 2 } }])
+  })
+
   it('works alone', async () => {
     const [a] = await world.running(1)
     expect(a.types()).toEqual(['prepare', 'go'])

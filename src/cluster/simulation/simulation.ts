@@ -14,6 +14,7 @@ import {
   getModality,
   type Insight,
   isPersonalized,
+  type RunConfig,
   SharedDevice,
   yieldToMessages,
 } from '../../engine/index.ts'
@@ -276,6 +277,10 @@ class SingleThreadSimulation implements LocalSimulation {
 
 export const readSavedWorker = async (saved: SavedWorkers | undefined, rank: number) =>
   typeof saved === 'function' ? saved(rank) : saved?.[rank]
+
+/** Returns the number of workers with which a run begins or goes on. */
+export const countWorkers = (config: RunConfig, saved?: SavedWorkers | null): number =>
+  (typeof saved === 'function' ? saved.workerCount : saved?.length) ?? config.workers
 
 /** Returns the states of all workers at once, for callers that have the memory. */
 export async function saveAllWorkers(

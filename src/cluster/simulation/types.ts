@@ -25,10 +25,11 @@ export interface SimulatedWorkerState extends WorkerState {
 /**
  * The states of a checkpoint's workers, by rank. They may be given as a function, which is called
  * for one worker after the other, because all states together may be too large for the memory.
+ * Its `workerCount` is more than `config.workers` if workers have joined the run.
  */
 export type SavedWorkers =
   | readonly SimulatedWorkerState[]
-  | ((rank: number) => Promise<SimulatedWorkerState>)
+  | { (rank: number): Promise<SimulatedWorkerState>; workerCount?: number }
 
 export interface SimulationOptions extends Pick<DataRun, 'userExamples'> {
   /** The run's id. */

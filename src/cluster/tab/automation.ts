@@ -95,8 +95,11 @@ export interface LabAutomation {
   takeShard(shard: Record<string, string[]>): Promise<void>
   /** Saves and restores workers for the checkpoints of `lab run`. "Own" means this tab's worker. */
   checkpoints: {
-    /** On the host: starts a run whose workers each wait for `restoreOwn` in their tab. */
-    restore(config: RunConfig): void
+    /**
+     * On the host: starts a run whose workers each wait for `restoreOwn` in their tab.
+     * @param workerCount more than `config.workers` if workers have joined the run
+     */
+    restore(config: RunConfig, workerCount?: number): void
     /**
      * On the host: continues an interrupted run from the checkpoint that its tabs have stored,
      * under a new id. Null if this browser has none.
@@ -106,6 +109,8 @@ export interface LabAutomation {
     hasWorker(worker: number): boolean
     /** Returns one part of the worker's state, serialized. */
     saveOwn(part: number): Promise<Uint8Array<ArrayBuffer>[]>
+    /** On the host: collects the states of all workers through the room, each serialized. */
+    saveAll(): Promise<Uint8Array<ArrayBuffer>[][]>
     /**
      * Reads the worker's serialized state from this address (cli/tabs/worker-state-transfer.ts).
      */

@@ -23,7 +23,9 @@ import { pastRunTexts } from './texts.ts'
 export async function continueFromFile(file: File, launch: RunActions['launch']): Promise<void> {
   const { checkpoint, metrics } = await readRunFile(file)
   const { config, workers: workerStates } = checkpoint
-  const simulated = checkpoint.simulated || useLab.getState().simulated
+  // Workers can join only a run in tabs, so only tabs can continue them.
+  const hasJoinedWorkers = workerStates.length > config.workers
+  const simulated = !hasJoinedWorkers && (checkpoint.simulated || useLab.getState().simulated)
   const earlierEvents = metrics.events()
   await launch({ config, simulated, kind: 'continued', savedWorkers: workerStates, earlierEvents })
   leaveStartPage()

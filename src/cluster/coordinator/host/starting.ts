@@ -19,13 +19,14 @@ import { requestSpeedMeasurement } from './stragglers.ts'
 /** Where the workers of a new run get their first state. */
 export type RunOrigin =
   | { type: 'seed'; evaluatesAtStart?: boolean }
-  | { type: 'checkpoint'; workerCount: number }
+  /** `joinedCount` of its workers have joined the run after its start. */
+  | { type: 'checkpoint'; workerCount: number; joinedCount: number }
   /** The tab that asks for the run has the initial weights, and sends them to the others. */
   | { type: 'importedWeights' }
 
 export interface StartRequest {
   runId: string
-  /** Not validated yet. Its `workers` is replaced by the number of tabs that train. */
+  /** Not validated yet. Its `workers` is replaced by the number of tabs that begin the run. */
   settings: DataChoice
   origin: RunOrigin
   requesterId: PeerId
@@ -50,13 +51,15 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
   const { workers } = workerChoice
   if (origin.type === 'checkpoint' && origin.workerCount !== workers.length) {
     const problem = `The checkpoint has ${formatWorkerCount(origin.workerCount)}, and ${workers.length} of the tabs here would train.`
-    return {
-      refusal: `${problem} Let as many take part, or choose “Simulated here” to go on in this tab alone.`,
-    }
+    const alternative =
+      origin.joinedCount > 0 ? '' : ', or choose “Simulated here” to go on in this tab alone'
+    return { refusal: `${problem} Let as many take part${alternative}.` }
   }
+  // The shards follow from `config.workers`, which therefore leaves out workers that have joined.
+  const joinedCount = origin.type === 'checkpoint' ? origin.joinedCount : 0
   let config: RunConfig
   try {
-    config = parseRunConfig({ ...settings, workers: workers.length })
+    config = parseRunConfig({ ...settings, workers: workers.length - joinedCount })
   } catch (error) {
     if (error instanceof ConfigError) return { refusal: error.message }
     throw error
