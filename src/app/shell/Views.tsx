@@ -7,7 +7,6 @@ import { type ViewName, viewNames } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Charts } from '../dashboard/charts/Charts.tsx'
 import { ReplayBar } from '../dashboard/past-runs/ReplayBar.tsx'
-import { Predictions } from '../dashboard/predictions/Predictions.tsx'
 import { InterruptedBar } from '../dashboard/run/InterruptedBar.tsx'
 import { useActions } from '../lab/actions-context.ts'
 import type { ExtraView } from '../lab/extras.ts'
@@ -25,6 +24,7 @@ import { lazy, Suspense, useLayoutEffect, useRef } from 'react'
 import { useShallow } from 'zustand/react/shallow'
 
 const Runs = lazy(() => import('../dashboard/past-runs/Runs.tsx'))
+const Predictions = lazy(() => import('../dashboard/predictions/Predictions.tsx'))
 const StepPanels = lazy(() => import('../lessons/StepPanels.tsx'))
 
 /** Only the chosen view is mounted, so that the others cost nothing. */

@@ -219,7 +219,7 @@ describe('flags', () => {
       'Who gossips with whom; kautz mixes fast with three neighbors for any number of workers; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix: ring, complete, torus, exponential, chain, star, one-peer-exponential, random-matching, base-2, kautz, own-graph (default ring)',
     )
     expect(help).toContain(
-      'Random crop with padding 4 and horizontal flip; digits are only cropped: true, false (default true)',
+      'Random crop with padding 4 and horizontal flip; digits and your own images are only cropped: true, false (default true)',
     )
     expect(help).toMatch(/--evaluate-between-rounds .* \(default true\)/)
     expect(help).toMatch(

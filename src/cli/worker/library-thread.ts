@@ -4,7 +4,7 @@
  */
 
 import type { MessagePort as NodePort } from 'node:worker_threads'
-import type { Environment } from '../../library/api/environment.ts'
+import type { WorkerCommand, WorkerEvent } from '../../cluster/index.ts'
 import { startTrainingThread } from './start-training-thread.ts'
 
 /** After this time, a waiting thread ends, and frees the memory of its last run. */
@@ -58,7 +58,12 @@ class LibraryThread {
 
 const idleThreads = new Set<LibraryThread>()
 
-export const takeLibraryThread: Environment['startWorker'] = (onEvent, onError, datasetsUrl) => {
+/** The library's `startWorker` in Node. */
+export function takeLibraryThread(
+  onEvent: (event: WorkerEvent) => void,
+  onError: (message: string) => void,
+  datasetsUrl: string,
+) {
   const readsLocalFiles = datasetsUrl === ''
   const thread =
     [...idleThreads].find((idleThread) => idleThread.readsLocalFiles === readsLocalFiles) ??
@@ -67,7 +72,8 @@ export const takeLibraryThread: Environment['startWorker'] = (onEvent, onError, 
   thread.onError = onError
   thread.port.onmessage = ({ data }) => onEvent(data)
   return {
-    post: (command, transfer = []) => thread.port.postMessage(command, transfer),
-    close: (isIdle) => (isIdle ? thread.wait() : thread.end()),
+    post: (command: WorkerCommand, transfer: Transferable[] = []) =>
+      thread.port.postMessage(command, transfer),
+    close: (isIdle?: boolean) => (isIdle ? thread.wait() : thread.end()),
   }
 }

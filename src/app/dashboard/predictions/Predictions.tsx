@@ -32,7 +32,7 @@ import './predictions.css'
 import { Group, NativeSelect } from '@mantine/core'
 import { useMemo, useState } from 'react'
 
-export function Predictions() {
+export default function Predictions() {
   const run = useLab((state) => state.run)
   // Undefined for a live run, and null for a recording that has no insight.
   const replayInsight = useLab(({ replay }) => replay?.insight)

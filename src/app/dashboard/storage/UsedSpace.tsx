@@ -6,7 +6,8 @@ import { measureCachedBackbone, measureOpfsDatasets } from '../../../cluster/ind
 import { sum } from '../../../engine/index.ts'
 import { formatBytes, formatDateTime } from '../../base/format.ts'
 import { dropCaches, storeUnstored } from '../../lab/past-runs/full-storage.ts'
-import { moveRunToTrash, useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
+import { deleteRunForGood, useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
+import { removeItem } from '../../record/database/items.ts'
 import { measureRunBytes } from '../../record/database/run-sizes.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { logFailure } from '../past-runs/run-actions.ts'
@@ -15,7 +16,7 @@ import { storageTexts } from './texts.ts'
 import { useItems } from './use-items.ts'
 
 const texts = storageTexts.space
-const LARGEST_RUN_COUNT = 5
+const LARGEST_COUNT = 5
 
 export function UsedSpace() {
   const { runs, trash: deletedRuns } = useStoredRuns()
@@ -26,9 +27,24 @@ export function UsedSpace() {
   if (!runs || progress < 1)
     return <Progress mt={8} value={100 * progress} aria-label={texts.measuring} />
   const trashSizes = [...deletedRuns.map(getRunBytes), ...deletedItems.map(getItemBytes)]
-  const largestRuns = runs
-    .toSorted((a, b) => getRunBytes(b) - getRunBytes(a))
-    .slice(0, LARGEST_RUN_COUNT)
+  const largest = [
+    ...runs.map((run) => ({
+      id: run.id,
+      name: run.name,
+      atMs: run.endedAtMs,
+      bytes: getRunBytes(run),
+      remove: () => deleteRunForGood(run.id),
+    })),
+    ...items.map(({ kind, key, name, savedAtMs, bytes }) => ({
+      id: `${kind} ${key}`,
+      name,
+      atMs: savedAtMs,
+      bytes,
+      remove: () => removeItem([kind, key]),
+    })),
+  ]
+    .sort((a, b) => b.bytes - a.bytes)
+    .slice(0, LARGEST_COUNT)
   return (
     <>
       <ul className="stored-rows">
@@ -37,19 +53,16 @@ export function UsedSpace() {
         <StoredRow name={texts.trash} facts={formatBytes(sum(trashSizes))} />
         <Caches />
       </ul>
-      {largestRuns.length > 0 && <h3>{texts.largestRuns}</h3>}
+      {largest.length > 0 && <h3>{texts.largest}</h3>}
       <ul className="stored-rows">
-        {largestRuns.map((run) => (
-          <StoredRow
-            key={run.id}
-            name={run.name}
-            facts={`${formatDateTime(run.endedAtMs)} · ${formatBytes(getRunBytes(run))}`}
-          >
+        {largest.map(({ id, name, atMs, bytes, remove }) => (
+          <StoredRow key={id} name={name} facts={`${formatDateTime(atMs)} · ${formatBytes(bytes)}`}>
+            {/* The trash frees no space, and a full storage may even refuse the move there. */}
             <RowButton
-              label={storageTexts.deleteLabel(run.name)}
-              onClick={() => moveRunToTrash(run.id)}
+              label={storageTexts.trash.deleteForGoodLabel(name)}
+              onClick={() => remove().then(storeUnstored)}
             >
-              {storageTexts.delete}
+              {storageTexts.trash.deleteForGood}
             </RowButton>
           </StoredRow>
         ))}

@@ -27,7 +27,7 @@ export const storageTexts = {
     trash: 'Trash',
     caches: 'Caches: data sets and the pretrained backbone',
     dropCaches: 'Clear the caches',
-    largestRuns: 'The largest runs',
+    largest: 'The largest',
   },
   unstored: {
     text: 'These could not be stored, and last only as long as this page. Download them, or free space below and try again.',

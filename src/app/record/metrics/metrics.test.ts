@@ -227,7 +227,8 @@ describe('findLatestResult', () => {
       averagedStep: 20,
       accuracy: { worst: 0.3, averaged: 0.6 },
       consensusDistance: 0.25,
-      sentBytes: 20e6,
+      // Worker 0 has left, and counts with what it had sent.
+      sentBytes: (10e6 + 20e6 + 20e6) / 3,
     })
     expect(latest?.accuracy.mean).toBeCloseTo(0.35)
     expect(findLatestResult(createMetricsStore([stepEvent(0, 1)]))).toBeNull()

@@ -6,7 +6,7 @@ const getFlips = (settings) => tryResolveConfig(settings).config.horizontalFlip
 
 test.each([
   ['cnn-tiny', 'random'],
-  ['resnet20', 'alternate'],
+  ['resnet20-bn', 'alternate'],
 ])('%s flips own images only on request, or if a stored link did', (model, usualFlips) => {
   expect(getFlips({ model })).toBe(usualFlips)
   expect(getFlips({ ...own, model })).toBe('none')
