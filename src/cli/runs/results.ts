@@ -277,14 +277,14 @@ class ResultsFolder {
       )
       for (const [name, content] of Object.entries(attachments ?? {}))
         await this.writeResult(name, content)
+      // A sweep has tables of its own, and too many runs to keep their last checkpoints.
+      const isInSweep = !('root' in this.destination)
+      if (!isInSweep) await this.writeWorkerTable()
+      // The summary comes last, because `--resume` adds nothing to a run that it calls finished.
       await this.writeSummary(summary)
-      // A finished run never goes on in this folder.
-      if (summary.status === 'finished') await forgetChecksums(this.path)
-      // A destination without `root` belongs to a sweep. A sweep has tables of its own, and too
-      // many runs to keep their last checkpoints.
-      if ('root' in this.destination) await this.writeWorkerTable()
-      else if (summary.status === 'finished')
-        await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
+      if (summary.status !== 'finished') return
+      await forgetChecksums(this.path)
+      if (isInSweep) await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
     } catch (error) {
       throw this.toResultsError(error)
     }
