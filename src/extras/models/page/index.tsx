@@ -18,13 +18,19 @@ import {
 } from '../../../engine/index.ts'
 import { hasAdapters } from '../export/adapters.ts'
 
-const menuLabels = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
+const menuLabels = {
+  peft: 'LoRA adapter for PEFT (.zip)',
+  onnx: 'For onnxruntime (.onnx)',
+  stateDict: 'For PyTorch: state_dict (.safetensors)',
+}
 
 const loadImporter = () => import('./imported-model.ts')
 const saveOnnx = async (name: string, trainedModel: TrainedModel) =>
   (await import('./save.ts')).saveOnnx(name, trainedModel)
 const savePeft = async (name: string, trainedModel: TrainedModel) =>
   (await import('./save.ts')).savePeft(name, trainedModel)
+const saveStateDict = async (name: string, trainedModel: TrainedModel) =>
+  (await import('./save.ts')).saveStateDict(name, trainedModel)
 const findOnnxFile = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
 
 /** The form gets only the name of an imported model from the address, also when the user goes back. */
@@ -49,6 +55,11 @@ export const modelsPage: PageExtra = {
     modelExports: {
       Content: ({ config, model }) => (
         <>
+          {isImported(config) && (
+            <ModelItem model={model} save={saveStateDict}>
+              {menuLabels.stateDict}
+            </ModelItem>
+          )}
           {hasAdapters(config) && (
             <ModelItem model={model} save={savePeft}>
               {menuLabels.peft}
