@@ -106,7 +106,15 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
       nextRow < rows.length - 1 &&
       countInValueColumns(nextRow, 'word') >= minUnitWords &&
       countInValueColumns(nextRow, 'value') === 0
-    return { headerRow, firstDataRow: hasUnits ? nextRow + 1 : nextRow }
+    if (!hasUnits) return { headerRow, firstDataRow: nextRow }
+    // Texts have no units, and units follow their names at once. So such a row has the names, and
+    // the one above it is a title that is as wide as the table.
+    const isBelowTitle =
+      filledCounts[nextRow] >= filledCounts[headerRow] &&
+      cellKindsByRow[nextRow].every((kind) => kind === 'word') &&
+      (filledCounts[nextRow] > valueColumns.length ||
+        rows[nextRow].number > rows[headerRow].number + 1)
+    return { headerRow: isBelowTitle ? nextRow : headerRow, firstDataRow: nextRow + 1 }
   }
   // No row has words above numbers. The first wide row may still be a header, of years or of unique
   // words.

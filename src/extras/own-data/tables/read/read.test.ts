@@ -60,6 +60,7 @@ describe('a CSV file', () => {
       `Patients;;;\nExported;01.03.2024;;\n;;;\n${GERMAN}`,
       /rows 1, 2, above/,
     ],
+    ['a title as wide as the table', `Survey,of our,town,by Ann\n${CSV}`, /row 1, above/],
     ['units', CSV.replace('\n', '\nyears,cm,,\n'), /row 2, above/],
     ['one unit', CSV.replace('\n', '\n-,cm,,\n'), /row 2, above/],
     ['NULs behind texts', CSV.replace('Bonn', 'Bonn\0')],
