@@ -243,7 +243,7 @@ export function describeNameClash(names: readonly string[], kind = 'classes'): s
 /** A file that is not used for training, and the reason. */
 export interface LeftOutFile {
   file: string
-  reason: 'no image' | 'heic' | 'cut off' | 'no class' | 'no label' | 'linked twice'
+  reason: 'no image' | 'heic' | 'too large' | 'cut off' | 'no class' | 'no label' | 'linked twice'
 }
 
 /** Returns a sentence for each reason to leave files out, with their number and names. */
@@ -277,6 +277,7 @@ export function describeLeftOutFiles(leftOut: readonly LeftOutFile[]): string[] 
     sentences.push(
       `${heicFiles.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${formatNameList(heicFiles)}`,
     )
+  addSentence(listFiles('too large'), 'with more than 16,383 x 16,383 pixels')
   addSentence(truncatedFiles, 'of which most is missing')
   addSentence(unlabeledFiles, 'whose class nothing says')
   addSentence(strayFiles, 'beside the folders of the classes')

@@ -63,6 +63,14 @@ function arranged(places: Record<string, keyof typeof colors>): string {
   return root
 }
 
+it('says that an image is too large, and not that it is none', async () => {
+  const root = arranged({ blue: 'blue', red: 'red' })
+  const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="24000" height="24000"/>'
+  writeFileSync(path.join(root, 'red', 'huge.svg'), svg)
+  const { lines } = await read({ dataset: `folder:${root}`, workers: '1' })
+  expect(lines).toContain('Left out 1 file with more than 16,383 x 16,383 pixels: red/huge.svg')
+})
+
 it('partitions a folder among the workers, with each image once and at 32 x 32 pixels', async () => {
   const dataset = `folder:${arranged({ blue: 'blue', 'blue/more': 'blue', red: 'red', 'red/more': 'red' })}`
   const { config, pictures } = await read({ dataset, workers: '2', partition: 'iid' })

@@ -2,7 +2,7 @@
  * Decodes image files in Node, with sharp and on all cores, and scales them to a model's input.
  */
 
-import { open, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import type { Sharp } from 'sharp'
 import { countImageBytes, type ImageShape } from '../../../../engine/index.ts'
@@ -55,8 +55,8 @@ export async function decodeImageFiles(
   let doneCount = 0
   let grayedCount = 0
   await runOnAllCores(files, async (file, i) => {
-    const result = await decodeImage(file, shape, ({ width, height }, pixels) => {
-      sizes.push({ width, height })
+    const result = await decodeImage(file, shape, (pixels) => {
+      sizes.push({ width: pixels.width, height: pixels.height })
       const [, , channels] = shape
       if (channels === 1 && hasColor(pixels)) grayedCount++
     })
@@ -78,26 +78,29 @@ export async function decodeImageFiles(
 async function decodeImage(
   imageSource: ImageSource,
   shape: ImageShape,
-  onRead: (size: Size, pixels: Pixels) => void,
+  onRead: (pixels: Pixels) => void,
 ): Promise<{ image: Uint8Array; isCutOff: boolean } | LeftOutFile['reason']> {
-  // A string is a path if it was given directly, but a reason for failure if a function returned it.
-  const file = typeof imageSource === 'string' ? imageSource : await imageSource()
-  if (typeof imageSource !== 'string' && typeof file === 'string')
-    return file as LeftOutFile['reason']
+  const file =
+    typeof imageSource === 'string'
+      ? await readFile(imageSource).catch(() => 'no image' as const)
+      : await imageSource()
+  if (typeof file === 'string') return file
   const acceptPixels = (pixels: Pixels) => {
-    onRead(pixels, pixels)
-    return { image: toModelImage(pixels, shape), isCutOff: false }
+    onRead(pixels)
+    return toModelImage(pixels, shape)
   }
-  if (typeof file === 'object' && 'data' in file) return acceptPixels(file)
-  const smallPngPixels = typeof file === 'object' && decodeSmallPng(file)
-  if (smallPngPixels) return acceptPixels(smallPngPixels)
+  if ('data' in file) return { image: acceptPixels(file), isCutOff: false }
+  const smallPngPixels = decodeSmallPng(file)
+  if (smallPngPixels) return { image: acceptPixels(smallPngPixels), isCutOff: false }
+  if (file.length === 0) return 'no image'
+  const signature = String.fromCharCode(...file.subarray(0, 2))
+  const isJpeg = signature === '\xff\xd8'
   // sharp is loaded here, because only runs with own images need it, and it may not be installed.
   const { default: sharp } = await import('sharp')
   const decodeWithSharp = async (sharpImage: Sharp): Promise<Uint8Array> => {
-    const { format, width, height } = await sharpImage.metadata()
     // Applies the EXIF orientation.
     sharpImage.rotate()
-    if (format === 'jpeg')
+    if (isJpeg)
       sharpImage.resize(REDUCED_JPEG_SIDE, REDUCED_JPEG_SIDE, {
         fit: 'outside',
         withoutEnlargement: true,
@@ -106,16 +109,13 @@ async function decodeImage(
       .toColorspace('srgb')
       .raw()
       .toBuffer({ resolveWithObject: true })
-    onRead({ width, height }, { ...info, data })
-    return toModelImage({ ...info, data }, shape)
+    return acceptPixels({ ...info, data })
   }
   const tryDecode = (sharpImage: Sharp) => decodeWithSharp(sharpImage).catch(() => null)
-  const completeImage = await tryDecode(sharp(file))
-  if (completeImage) return { image: completeImage, isCutOff: false }
-  const headerBytes =
-    typeof file === 'string' ? await readFileHeader(file) : file.subarray(0, HEIC_HEADER_BYTES)
-  if (isHeic(headerBytes)) return 'heic'
-  const signature = String.fromCharCode(...headerBytes.subarray(0, 2))
+  const result = await decodeWithSharp(sharp(file)).catch((error: Error) => error)
+  if (!(result instanceof Error)) return { image: result, isCutOff: false }
+  if (result.message.includes('exceeds pixel limit')) return 'too large'
+  if (isHeic(file.subarray(0, HEIC_HEADER_BYTES))) return 'heic'
   // BMP files begin with these two letters.
   if (signature === 'BM') {
     const bitmap = await openBitmap(file).catch(() => null)
@@ -124,19 +124,15 @@ async function decodeImage(
   }
   // By default sharp refuses a truncated JPEG file, which other programs display. Truncated files
   // of other formats are not displayed by them either.
-  const isJpeg = signature === '\xff\xd8'
   const partialImage = isJpeg ? await tryDecode(sharp(file, { failOn: 'none' })) : null
   if (!partialImage) return 'no image'
   return isMostlyMissing(partialImage) ? 'cut off' : { image: partialImage, isCutOff: true }
 }
 
 /** Opens a BMP file, which sharp cannot read. */
-async function openBitmap(file: string | Uint8Array): Promise<Sharp> {
+async function openBitmap(file: Uint8Array): Promise<Sharp> {
   const [{ default: sharp }, { decode }] = await Promise.all([import('sharp'), import('bmp-ts')])
-  const { data, width, height } = decode(
-    typeof file === 'string' ? await readFile(file) : Buffer.from(file),
-    { toRGBA: true },
-  )
+  const { data, width, height } = decode(Buffer.from(file), { toRGBA: true })
   // Most BMP files have no alpha channel, and are decoded as fully transparent.
   let alphaBits = 0
   for (let i = 3; i < data.length; i += 4) alphaBits |= data[i]
@@ -170,21 +166,4 @@ async function runOnAllCores<T>(
     for (const [position, item] of queue) await work(item, position)
   }
   await Promise.all(Array.from({ length: availableParallelism() }, drainQueue))
-}
-
-async function readFileHeader(file: string): Promise<Uint8Array> {
-  const handle = await open(file).catch(() => null)
-  try {
-    const { bytesRead, buffer } = (await handle?.read(
-      new Uint8Array(HEIC_HEADER_BYTES),
-      0,
-      HEIC_HEADER_BYTES,
-      0,
-    )) ?? { bytesRead: 0 }
-    return buffer?.subarray(0, bytesRead) ?? new Uint8Array()
-  } catch {
-    return new Uint8Array()
-  } finally {
-    await handle?.close()
-  }
 }
