@@ -81,6 +81,10 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
   expect((await tab.summary())?.parametersSha256).toBe(
     (await summaryOf('simulate', ...own, '--workers', '2')).parametersSha256,
   )
+  await page.getByRole('button', { name: 'Export', exact: true }).click()
+  const download = page.waitForEvent('download')
+  await page.getByRole('menuitem', { name: /state_dict/ }).click()
+  expect(await readFile(await (await download).path(), 'latin1')).toMatch(/"[\w.]+\.weight"/)
   expect(tab.problems).toEqual([])
 
   // A link has only the name of the model, which may mean another file than the saved one.

@@ -34,6 +34,24 @@ const rows = (count: number): Data => ({
   labels: Array.from({ length: count }, (_, i) => i % 2),
 })
 
+it('trains the same model in a thread that has just trained another', async () => {
+  const train = async (seed: number) => {
+    let hash = ''
+    for await (const event of simulate({
+      steps: 2,
+      workers: 2,
+      trainImages: 100,
+      testImages: 20,
+      seed,
+    }))
+      if (event.type === 'finished') hash = event.parametersSha256
+    return hash
+  }
+  const hashes = [await train(1), await train(2), await train(1)]
+  expect(hashes[1]).not.toBe(hashes[0])
+  expect(hashes[2]).toBe(hashes[0])
+})
+
 it('exports exactly the names that its types declare', () => {
   expect(Object.keys(library).sort()).toEqual(['ConfigError', 'join', 'loadModel', 'simulate'])
 })

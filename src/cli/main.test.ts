@@ -56,3 +56,14 @@ it.runIf(existsSync('/dev/full'))(
     expect(status).toBe(1)
   },
 )
+
+it('refuses in a dry run what cannot fit into memory', { tags: 'long' }, () => {
+  const flags = '--workers 128 --model cnn-leaf --algorithm gt-dsum --topology complete --threads 2'
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    [labScript, 'simulate', ...flags.split(' '), '--dry-run'],
+    { encoding: 'utf8' },
+  )
+  expect(stderr).toContain('WebAssembly has at most')
+  expect(status).not.toBe(0)
+})

@@ -1,8 +1,12 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { findClasses, isPossibleLabelFile } from './image-labels.ts'
 
 const sideFiles = (files: Record<string, string>) =>
-  Object.entries(files).map(([file, text]) => ({ file, text: async () => text }))
+  Object.entries(files).map(([file, text]) => ({
+    file,
+    bytes: text.length,
+    text: async () => text,
+  }))
 
 /** Returns the images of each class, and what the user is told. */
 async function classesOf(pictures: string[], files: Record<string, string> = {}) {
@@ -21,6 +25,16 @@ async function classesOf(pictures: string[], files: Record<string, string> = {})
 
 const flat = ['train/a1.jpg', 'train/b2.JPG', 'train/c3.jpg', 'test/d4.jpg']
 const classes = { cat: 'train/a1.jpg,train/c3.jpg', dog: 'train/b2.JPG' }
+
+it('does not read a large table beside folders of classes', async () => {
+  const text = vi.fn()
+  const found = await findClasses(
+    ['cat/1.png', 'dog/1.png'],
+    [{ file: '../sales.csv', bytes: 9e7, text }],
+  )
+  expect(found.classes).toHaveLength(2)
+  expect(text).not.toHaveBeenCalled()
+})
 
 describe('a table of labels', () => {
   it.each([
