@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
-import { simulate as simulateHere } from '../cluster/index.ts'
+import { readSafetensors, simulate as simulateHere } from '../cluster/index.ts'
 import { chooseBackend, openBackend, parseRunConfig, randomStream } from '../engine/index.ts'
 import type { Data, Input, Room, RunEvent } from '../library/tabswarm.d.ts'
 import * as library from './library.ts'
@@ -79,8 +79,9 @@ describe('a program’s own data', () => {
     const other = await train({
       inputs: people.map(({ age, weight }) => ({ age: BigInt(age), weight: String(weight) })),
     })
-    expect([other.toFile(), other.notes]).toEqual([
-      model.toFile(),
+    // The files differ, because one has also learned the decimal sign of its strings.
+    expect([readSafetensors(other.toFile()).weights, other.notes]).toEqual([
+      readSafetensors(model.toFile()).weights,
       [expect.stringContaining('Read the strings in weight as numbers')],
     ])
     expect(Object.keys(model.metrics?.recall ?? {})).toEqual(['false', 'true'])

@@ -13,8 +13,13 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const lab = (words: string) =>
   spawnSync(process.execPath, [labScript, ...words.split(' ')], { encoding: 'utf8', cwd: folder })
 const SMALL =
-  'simulate --workers 2 --steps 2 --batch-size 4 --train-images 80 --test-images 10 --threads 1 --out runs --json'
-const summaryOf = (flags: string): RunSummary => JSON.parse(lab(`${SMALL} ${flags}`).stdout)
+  '--workers 2 --steps 2 --batch-size 4 --train-images 80 --test-images 10 --threads 1 --out runs'
+/** Simulates a small run, whose flags give way to these. */
+function simulate(flags: string) {
+  const smallFlags = SMALL.split(/ (?=--)/).filter((flag) => !flags.includes(flag.split(' ')[0]))
+  return lab(`simulate ${smallFlags.join(' ')} ${flags} --json`)
+}
+const summaryOf = (flags: string): RunSummary => JSON.parse(simulate(flags).stdout)
 const patient = { timeout: 240_000 }
 
 it(
@@ -54,8 +59,8 @@ it('makes a leaderboard entry that can be verified', patient, () => {
 })
 
 it.each(['vit', 'fast-narrow-bn'])('says when %s diverges', patient, (model) => {
-  const { status, stderr } = lab(
-    `${SMALL} --model ${model} --steps 80 --learning-rate 10 --weight-decay 1 --clip-norm 0 --schedule constant`,
+  const { status, stderr } = simulate(
+    `--model ${model} --steps 80 --learning-rate 10 --weight-decay 1 --clip-norm 0 --schedule constant`,
   )
   expect(status).not.toBe(0)
   expect(stderr).toMatch(/diverged/)

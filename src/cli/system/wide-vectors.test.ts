@@ -37,7 +37,8 @@ it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid', 'vit -
   async (model) => {
     const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
     onTestFinished(() => rm(out, { recursive: true }))
-    const flags = `--backend simd --model ${model} --workers 2 --threads 1 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
+    const backendFlag = model.includes('--backend') ? '' : '--backend simd '
+    const flags = `${backendFlag}--model ${model} --workers 2 --threads 1 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
     const trained = async (TABSWARM_WIDE_VECTORS: string) => {
       const env = {
         ...process.env,
