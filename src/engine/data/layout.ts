@@ -37,8 +37,8 @@ const numericColumnSchema = z.object({
    */
   hasGaps: z.boolean(),
   /** The unit that the cells name, such as kg, % or $. */
-  unit: nameSchema.optional(),
-  notation: notationSchema.optional(),
+  unit: z.optional(nameSchema),
+  notation: z.optional(notationSchema),
 })
 
 const categoricalColumnSchema = z

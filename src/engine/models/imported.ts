@@ -7,7 +7,8 @@
  *     { "file": "m.onnx", "input": [32, 32, 3], "normalization": "dataset", "steps": [{ "op": "relu", "from": [0] }, …] }
  */
 
-import { z } from 'zod'
+// An exported page reads graphs too, and the full zod would be a fifth of its size.
+import * as z from 'zod/mini'
 import { LabError, quoteValue } from '../base/errors.ts'
 import { computeProduct } from '../base/sums.ts'
 import { imagenetNormalization } from '../data/dataset.ts'
@@ -25,18 +26,23 @@ export const IMPORT_LIMITS = {
   characters: 200_000,
 }
 
-const integerSchema = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
-const countSchema = integerSchema.min(1)
-const countsSchema = z.array(countSchema).max(8)
-const epsilonSchema = z.number().positive()
-const pairSchema = z.array(countSchema.max(256)).length(2)
+const createIntegerSchema = (min: number, max = IMPORT_LIMITS.values) =>
+  z.int().check(z.gte(min), z.lte(max))
+/** A list with one entry for each axis of a tensor. */
+const createAxesSchema = (entry: z.ZodMiniNumber) => z.array(entry).check(z.maxLength(8))
+
+const countSchema = createIntegerSchema(1)
+const countsSchema = createAxesSchema(countSchema)
+const integersSchema = createAxesSchema(createIntegerSchema(-IMPORT_LIMITS.values))
+const epsilonSchema = z.number().check(z.positive())
+const pairSchema = z.array(createIntegerSchema(1, 256)).check(z.length(2))
 const windowFields = {
   kernel: pairSchema,
   stride: pairSchema,
-  pad: z.array(integerSchema.min(0).max(256)).length(4),
+  pad: z.array(createIntegerSchema(0, 256)).check(z.length(4)),
 }
 
-const tensorNameSchema = z.string().min(1).max(200)
+const tensorNameSchema = z.string().check(z.minLength(1), z.maxLength(200))
 /**
  * A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its
  * axes, if that is another.
@@ -44,16 +50,16 @@ const tensorNameSchema = z.string().min(1).max(200)
 const tensorSchema = z.tuple([
   tensorNameSchema,
   countsSchema,
-  z.array(integerSchema.min(0).max(7)).max(8).optional(),
+  z.optional(createAxesSchema(createIntegerSchema(0, 7))),
 ])
-const createStepSchema = <const Ops extends readonly string[], Fields extends z.ZodRawShape>(
+const createStepSchema = <const Ops extends readonly string[], Fields extends z.core.$ZodShape>(
   ops: Ops,
   fields: Fields,
 ) =>
   z.strictObject({
     op: z.literal(ops),
-    from: z.array(integerSchema.min(0)).min(1),
-    tensors: z.array(tensorSchema).max(4).optional(),
+    from: z.array(createIntegerSchema(0)).check(z.minLength(1)),
+    tensors: z.optional(z.array(tensorSchema).check(z.maxLength(4))),
     ...fields,
   })
 
@@ -82,17 +88,17 @@ const stepSchema = z.discriminatedUnion('op', [
       'sqrt',
       'reciprocal',
     ]),
-    slope: z.number().optional(),
+    slope: z.optional(z.number()),
   }),
   createStepSchema(['linear'], { factor: z.number(), offset: z.number() }),
   createStepSchema(['dropout'], { rate: z.number(), per: z.enum(['value', 'channel', 'example']) }),
   createStepSchema(['attention'], { heads: countSchema }),
   createStepSchema(['crop'], {
-    start: z.array(integerSchema).max(8),
+    start: integersSchema,
     step: countsSchema,
     shape: countsSchema,
   }),
-  createStepSchema(['transpose'], { order: z.array(integerSchema).max(8) }),
+  createStepSchema(['transpose'], { order: integersSchema }),
   createStepSchema(['reshape', 'scale', 'shift'], { shape: countsSchema }),
   createStepSchema(
     ['relu', 'gelu', 'mean-pool', 'first-token', 'tokens', 'concat', 'add', 'multiply'],
@@ -100,29 +106,30 @@ const stepSchema = z.discriminatedUnion('op', [
   ),
 ])
 
-const perChannelSchema = z.array(z.number()).min(1).max(3)
+const perChannelSchema = z.array(z.number()).check(z.minLength(1), z.maxLength(3))
 const graphSchema = z.strictObject({
-  file: z.string().max(200),
-  input: z.tuple([countSchema.max(1_024), countSchema.max(1_024), z.literal([1, 3])]),
+  file: z.string().check(z.maxLength(200)),
+  input: z.tuple([createIntegerSchema(1, 1_024), createIntegerSchema(1, 1_024), z.literal([1, 3])]),
   /** what is subtracted from pixels between 0 and 1, and what they are then divided by */
-  normalization: z.literal('dataset').or(
+  normalization: z.union([
+    z.literal('dataset'),
     z.strictObject({
       mean: perChannelSchema,
-      std: perChannelSchema.refine((std) => std.every((value) => value > 0)),
+      std: perChannelSchema.check(z.refine((std) => std.every((value) => value > 0))),
     }),
-  ),
-  steps: z.array(stepSchema).min(1).max(IMPORT_LIMITS.steps),
+  ]),
+  steps: z.array(stepSchema).check(z.minLength(1), z.maxLength(IMPORT_LIMITS.steps)),
   /**
    * tensors of steps that are never trained: buffers, constants, and parameters without
    * `requires_grad`
    */
-  frozen: z.array(tensorNameSchema).optional(),
+  frozen: z.optional(z.array(tensorNameSchema)),
   /**
    * Tensors of the state_dict that no step uses. They are kept so that an export has them again.
    */
-  kept: z.array(tensorSchema).optional(),
+  kept: z.optional(z.array(tensorSchema)),
   /** further names of a tensor in the state_dict, each with the name that it has here */
-  aliases: z.array(z.tuple([tensorNameSchema, tensorNameSchema])).optional(),
+  aliases: z.optional(z.array(z.tuple([tensorNameSchema, tensorNameSchema]))),
 })
 
 /**
@@ -179,10 +186,11 @@ export function readLayerGraph(json = ''): LayerGraph {
   )
 }
 
-const linkedGraphSchema = graphSchema
-  .pick({ file: true, input: true, normalization: true })
-  .partial({ input: true, normalization: true })
-  .strict()
+const linkedGraphSchema = z.strictObject({
+  file: graphSchema.shape.file,
+  input: z.optional(graphSchema.shape.input),
+  normalization: z.optional(graphSchema.shape.normalization),
+})
 
 /**
  * Cuts a graph's JSON down to its first fields, which fit into a link: the file's name, the input

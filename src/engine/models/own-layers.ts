@@ -6,7 +6,8 @@
  *     [{ "op": "conv", "out": 16 }, { "op": "relu" }, { "op": "max-pool" }, { "op": "dense", "out": 64 }, { "op": "relu" }]
  */
 
-import { z } from 'zod'
+// An exported page reads these layers too, and the full zod would be a fifth of its size.
+import * as z from 'zod/mini'
 import { LabError, quoteValue } from '../base/errors.ts'
 import { describeAllowedNames } from '../text/near-names.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
@@ -21,24 +22,33 @@ const MAX_PARAMETERS = 8_000_000
 /** The most activations that all layers may compute for one image. ResNet56 has 1.6 million. */
 const MAX_ACTIVATIONS = 4_000_000
 
-const commonFields = { name: z.string().min(1).max(40).optional(), from: z.string().optional() }
+const commonFields = {
+  name: z.optional(z.string().check(z.minLength(1), z.maxLength(40))),
+  from: z.optional(z.string()),
+}
+
+const createIntegerSchema = (min: number, max: number) => z.int().check(z.gte(min), z.lte(max))
 
 const layerSchema = z.discriminatedUnion('op', [
   z.strictObject({
     ...commonFields,
     op: z.literal('conv'),
-    out: z.int().min(1).max(512),
-    kernel: z.literal([1, 3, 5]).default(3),
-    stride: z.literal([1, 2]).default(1),
+    out: createIntegerSchema(1, 512),
+    kernel: z._default(z.literal([1, 3, 5]), 3),
+    stride: z._default(z.literal([1, 2]), 1),
   }),
-  z.strictObject({ ...commonFields, op: z.literal('dense'), out: z.int().min(1).max(4_096) }),
-  z.strictObject({ ...commonFields, op: z.literal('group-norm'), groups: z.int().min(1) }),
+  z.strictObject({ ...commonFields, op: z.literal('dense'), out: createIntegerSchema(1, 4_096) }),
+  z.strictObject({ ...commonFields, op: z.literal('group-norm'), groups: z.int().check(z.gte(1)) }),
   z.strictObject({
     ...commonFields,
     op: z.literal('max-pool'),
-    size: z.int().min(2).max(8).default(2),
+    size: z._default(createIntegerSchema(2, 8), 2),
   }),
-  z.strictObject({ ...commonFields, op: z.literal('dropout'), rate: z.number().gt(0).max(0.9) }),
+  z.strictObject({
+    ...commonFields,
+    op: z.literal('dropout'),
+    rate: z.number().check(z.gt(0), z.lte(0.9)),
+  }),
   z.strictObject({ ...commonFields, op: z.literal('add'), with: z.string() }),
   ...(['batch-norm', 'relu', 'gelu', 'mean-pool'] as const).map((op) =>
     z.strictObject({ ...commonFields, op: z.literal(op) }),
@@ -47,7 +57,7 @@ const layerSchema = z.discriminatedUnion('op', [
 
 type OwnLayer = z.output<typeof layerSchema>
 
-const opNames = layerSchema.options.map(({ shape }) => shape.op.value)
+const opNames = layerSchema.def.options.flatMap(({ shape }): string[] => shape.op.def.values)
 
 const createModelError = (message: string) => new LabError('model', message)
 
