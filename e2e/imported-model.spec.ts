@@ -82,6 +82,7 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
     (await summaryOf('simulate', ...own, '--workers', '2')).parametersSha256,
   )
   await page.getByRole('button', { name: 'Export', exact: true }).click()
+  await page.getByRole('menuitem', { name: 'More' }).click()
   const download = page.waitForEvent('download')
   await page.getByRole('menuitem', { name: /state_dict/ }).click()
   expect(await readFile(await (await download).path(), 'latin1')).toMatch(/"[\w.]+\.weight"/)
