@@ -28,7 +28,7 @@ export const pageTexts = {
   /** `dataName` names the user's data, such as "your texts" */
   notStored: (dataName: string, reason: string) =>
     `If you reload or close this tab, ${dataName} will be lost, because they could not be stored: ${reason}.`,
-  localStorageContents: 'names and drafts of lessons',
+  localStorageContents: 'your tab’s name and its rooms',
   threadCrashed: (reason: string, wasRestarted: boolean) =>
     `Training crashed in this tab: ${reason}. ${wasRestarted ? 'It has been restarted.' : 'Reload this tab.'}`,
   threadUnresponsive:
