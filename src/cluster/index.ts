@@ -105,6 +105,17 @@ export {
 } from './model-files/safetensors.ts'
 export { computeMeanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
 export {
+  buildAveragedCurve,
+  type Evaluation,
+  evaluationSchema,
+  findTargetResult,
+  groupEvaluationsByStep,
+  MAX_CURVE_POINTS,
+  type TargetResult,
+  type WorkerEvaluation,
+  withClientBytes,
+} from './results/curve.ts'
+export {
   computeMeanPairAngle,
   computeMeanVector,
   computeOffsetsFromMean,
@@ -128,26 +139,19 @@ export {
   readMetricLine,
 } from './results/metric-lines.ts'
 export {
-  buildAveragedCurve,
   computeRunResult,
   computeWilsonInterval,
-  countServerBytes,
   describeSoleTester,
   describeTestSets,
-  type Evaluation,
-  evaluationSchema,
-  groupEvaluationsByStep,
   listClassNotes,
-  MAX_CURVE_POINTS,
   type RunResult,
   type Scores,
   scoresSchema,
-  type WorkerEvaluation,
-  withClientBytes,
 } from './results/result.ts'
 export { findStepsToLoss, scoreStepsToLoss, smoothLosses } from './results/steps-to-loss.ts'
 export { RunningSummary, type RunSummary, summarizeRun } from './results/summary.ts'
-export { watchForWarnings } from './results/warnings.ts'
+export { computeUploadPerWorker, countServerBytes, countUpload } from './results/traffic.ts'
+export { listRosterChanges, watchForWarnings } from './results/warnings.ts'
 export { countUsefulThreads, placeSimulation } from './simulation/placement.ts'
 export { countWorkers, readSavedWorker, simulate } from './simulation/simulation.ts'
 export type { SavedWorkers, SimulatedWorkerState } from './simulation/types.ts'

@@ -491,6 +491,7 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
+export { listTransfers } from './algorithms/transfers.ts'
 export { countBatchesPerPass } from './data/batches.ts'
 export { USER_DATA_TEST_SHARE } from './data/shard.ts'
 export {
@@ -502,6 +503,7 @@ export { hasDpOnOwnData, usesPublicSize } from './protection/own-data.ts'
 export { findDpSgd } from './protection/privacy.ts'
 export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
 export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'
+export { isLengthSetting, lengthSettings, refuseTwoLengths } from './settings/run-length.ts'
 export {
   averageWithScalars,
   beginExchange,
@@ -551,6 +553,7 @@ export {
   sampleBalanced,
   sampleUniformly,
 } from './trainer/insight.ts'
+export { isFinalEvaluation, reachesTarget } from './trainer/metrics.ts'
 export { countUnfrozenSteps, findFreezeStep } from './trainer/model-state.ts'
 export {
   countActiveWorkers,

@@ -78,6 +78,7 @@ export { EXPECTED_ROOM_LINK, parseLabUrl, parseRoomLink, type RoomAddress } from
 export {
   describeRuleDifferences,
   formatRuleInOneLine,
+  implyOwnRule,
   labelRule,
   listRuleNumbers,
   readRuleName,

@@ -83,14 +83,7 @@ export function algorithmTable(): string {
 
 const drawn = ['GT-Muon', 'GMC', 'PR-SGD-Momentum', 'GT-DSUM', 'D-SUM']
 
-const countPerWorker = (run: Runs[number]) => ({
-  ...run,
-  curve: run.curve.map((point) => ({ ...point, sentBytes: point.sentBytes / WORKERS })),
-})
-
 export function bytesFigure(): string {
-  const methods = rowsOf('resnet20-bn')
-    .filter(({ name }) => drawn.includes(name))
-    .map((method) => ({ ...method, isPerWorker: true, runs: method.runs.map(countPerWorker) }))
+  const methods = rowsOf('resnet20-bn').filter(({ name }) => drawn.includes(name))
   return renderSvg(drawFigure(buildMethodFigure(methods, 'megabytes').figure, figureWidths.page))
 }

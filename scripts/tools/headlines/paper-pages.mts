@@ -8,11 +8,11 @@ import {
   gmcMethods,
   gmcTables,
 } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
+import { formatEstimate } from '../../../src/extras/experiments/commands/paper/text.ts'
 import { drawDifferences } from '../../../src/extras/experiments/commands/report/drawings.ts'
 import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import { matchesRow } from '../../../src/extras/experiments/sweep/rows.ts'
-import { formatEstimate } from '../../../src/extras/experiments/sweep/table.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 import {
   type EvaluatedExperiment,

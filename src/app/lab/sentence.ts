@@ -180,7 +180,7 @@ function describeProgress(
   metrics: MetricsStore,
   givesTips: boolean,
 ): string {
-  const result = findLatestResult(metrics)
+  const result = findLatestResult(metrics, config)
   const partners = findPartnerKind(config)
   const rejectedSenders = workers.flatMap(({ name }, rank) =>
     metrics.findLastRefusal(rank) ? [name] : [],

@@ -138,12 +138,7 @@ function LessonCard({
         <SkippedTrialNote position={position} skippedTrial={progress.skippedTrial} />
       )}
       <PresentToRoom position={position} />
-      {measuredResult && (
-        <details key={stepIndex} onToggle={({ currentTarget }) => scrollIntoView(currentTarget)}>
-          <summary>{lessonTexts.lessons.seen}</summary>
-          <p>{measuredResult}</p>
-        </details>
-      )}
+      {measuredResult && <MeasuredResult key={stepIndex} text={measuredResult} isDue={isDone} />}
       {step.diagram && !showsStepPanels && <TrackingDiagram />}
       <Slot name="lessonStep" slotProps={{ position }} />
       {stepIndex === stepCount - 1 && lesson.conclusion && (
@@ -160,6 +155,25 @@ function LessonCard({
 
 const scrollIntoView = (element: HTMLElement | null) =>
   element?.scrollIntoView({ block: 'nearest' })
+
+/**
+ * What the lesson's authors saw. It lies below the step's text, so it is scrolled into view when
+ * the step's last run ends.
+ */
+function MeasuredResult({ text, isDue }: { text: string; isDue: boolean }) {
+  const details = useRef<HTMLDetailsElement>(null)
+  const wasDue = useRef(isDue)
+  useEffect(() => {
+    if (isDue && !wasDue.current && !isEmbedded) scrollIntoView(details.current)
+    wasDue.current = isDue
+  }, [isDue])
+  return (
+    <details ref={details} onToggle={({ currentTarget }) => scrollIntoView(currentTarget)}>
+      <summary>{lessonTexts.lessons.seen}</summary>
+      <p>{text}</p>
+    </details>
+  )
+}
 
 function useProgress(position: LessonPosition): LessonProgress {
   const run = useLab((state) => state.run)

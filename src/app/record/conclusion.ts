@@ -7,7 +7,12 @@
  * cross-device run (`usesClientSampling`), the workers only simulate clients that train one global model.
  */
 
-import { listClassNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
+import {
+  countServerBytes,
+  listClassNotes,
+  type RunResult,
+  type WorkerOfRun,
+} from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   computePrivacyBudget,
@@ -19,6 +24,7 @@ import {
   getPrivacyUnit,
   getTask,
   isAttacker,
+  isFinalEvaluation,
   isPersonalized,
   isRegressionLayout,
   parseTableLayout,
@@ -40,12 +46,7 @@ import {
 } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 import { describeChange, findOnlyDifference } from './past-runs/difference.ts'
-import {
-  computeRunFigures,
-  type RunEnd,
-  type RunFigures,
-  type StoredRun,
-} from './past-runs/stored-run.ts'
+import type { RunEnd, RunFigures, StoredRun } from './past-runs/stored-run.ts'
 
 /** A run that is over, with all of its metrics. */
 export interface EndedRun {
@@ -78,9 +79,11 @@ export function describeConclusion(
 ): string | null {
   const { config, end, metrics } = run
   if (end === 'failed') return describeDivergence(run, earlierRuns)
-  const evaluation = findLatestResult(metrics)
+  const evaluation = findLatestResult(metrics, config)
   if (!evaluation) return null
-  if (!evaluation.hasLocalResults && (end === 'stopped' || evaluation.step >= config.steps))
+  // The last evaluation may arrive after the news that the run has finished.
+  const isLastEvaluation = isFinalEvaluation(config, evaluation.step, evaluation.accuracy.averaged)
+  if (!evaluation.hasLocalResults && (end === 'stopped' || isLastEvaluation))
     return joinSentences([
       describeAveragedResult(config, evaluation),
       ...listClassNotes(evaluation.classification, config),
@@ -88,7 +91,7 @@ export function describeConclusion(
     ])
   if (end === 'stopped') return describeStoppedRun(run, evaluation)
   // In a room, the last evaluation of other tabs can arrive after the run has ended.
-  if (evaluation.step < config.steps) return null
+  if (!isLastEvaluation) return null
   if (getTask(config) === 'language-modeling')
     return joinSentences([
       compareTextLoss(run, evaluation, earlierRuns) ?? describeTextLoss(run, evaluation),
@@ -164,7 +167,8 @@ const hasCommonModel = (config: RunConfig) =>
   usesClientSampling(config) ||
   (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
 
-const countClientBytes = (metrics: MetricsStore) => computeRunFigures(metrics).serverBytes ?? 0
+const countClientBytes = (metrics: MetricsStore) =>
+  countServerBytes(metrics.listWorkers().flatMap(({ finished }) => finished ?? [])) ?? 0
 const describeClientUpload = (metrics: MetricsStore) =>
   `for which clients would send ${formatBytes(countClientBytes(metrics))}`
 

@@ -1,4 +1,11 @@
-import { formatNameList, getTask, sum, usesClientSampling } from '../../engine/index.ts'
+import { listRosterChanges } from '../../cluster/index.ts'
+import {
+  formatNameList,
+  getTask,
+  stepsPerRound,
+  sum,
+  usesClientSampling,
+} from '../../engine/index.ts'
 import { listClassNames } from '../base/datasets.ts'
 import { isolateBidi } from '../base/format.ts'
 import type { ShownRun } from '../base/state.ts'
@@ -8,7 +15,8 @@ import type { MetricsStore } from './metrics/metrics-store.ts'
 const MIN_CLASS_SHARE = 0.02
 
 /**
- * Lists the workers that left during a run, in order. Each has its last step, and a label for the
+ * Lists the workers that left during a run, in order. Each has the step at which the others went
+ * on without it, as in the run's summary, and a label for the
  * chart that names the classes that were lost with its shard.
  */
 export function listDepartures(
@@ -23,10 +31,16 @@ export function listDepartures(
   const shardCounts = hasClassShards && shards ? shards : []
   const classNames = shardCounts.length > 0 ? listClassNames(config, shardCounts[0].length) : []
   const totalCounts = classNames.map((_, label) => sum(shardCounts.map((shard) => shard[label])))
+  const changeSteps = listRosterChanges(metrics.notes)
+    .filter(({ members }, i, changes) => members < (changes[i - 1]?.members ?? config.workers))
+    .map(({ step }) => step)
   let remainingCounts = totalCounts
   return departedWorkers
     .sort((a, b) => a.step - b.step)
-    .map(({ rank, step }) => {
+    .map(({ rank, step: lastStep }) => {
+      // Its last reports may have been lost with it, or it may have been ahead by a round.
+      const step =
+        changeSteps.find((change) => change >= lastStep - stepsPerRound(config)) ?? lastStep
       const countsBefore = remainingCounts
       remainingCounts = remainingCounts.map(
         (count, label) => count - (shardCounts[rank]?.[label] ?? 0),

@@ -10,7 +10,7 @@ import {
   openBackend,
 } from '../../engine/index.ts'
 import { projectFolder } from '../system/paths.ts'
-import { evaluateBytesFormula, measureBytesPerStep, referenceSetup } from './bytes.ts'
+import { computeBytesPerStep, measureBytesPerStep, referenceSetup } from './bytes.ts'
 
 const methods: readonly AlgorithmDefinition[] = algorithms
 const docs = (name: string) => readFile(path.join(projectFolder, 'docs', name), 'utf8')
@@ -22,9 +22,12 @@ it.each(methods)(
     const small = { ...referenceSetup, dimension: 27_247, topK: 272 }
     const [measured, bytes] = [
       await measureBytesPerStep(definition, backend, small),
-      evaluateBytesFormula(definition.bytesPerStepFormula, small),
+      computeBytesPerStep(definition, small).bytes,
     ]
-    if (definition.compressorCount === 0) expect(measured).toBe(bytes)
+    // FedNova also sends one number in each round.
+    const scalarBytes =
+      definition.id === 'fednova' ? (4 * (small.workers - 1)) / small.localSteps : 0
+    if (definition.compressorCount === 0) expect(measured).toBe(bytes + scalarBytes)
     else {
       // Each entry needs at least 4 bytes for its value and log2(e d / k) bits for its position.
       expect(measured).toBeLessThan(bytes * 0.65)
@@ -32,23 +35,16 @@ it.each(methods)(
     }
     if (definition.samplesWorkers)
       expect(definition.clientsSendMore ?? false, 'clientsSendMore').toBe(
-        measured > evaluateBytesFormula('4D (N-1) / K', small),
+        measured > (4 * small.dimension * (small.workers - 1)) / small.localSteps,
       )
   },
 )
 
-it('evaluates byte formulas with implicit multiplication and the usual precedence', () => {
-  const { workers: N, topK, localSteps } = referenceSetup
-  expect(evaluateBytesFormula('8k (N-1) (1 + 1/H)')).toBe(8 * topK * (N - 1) * (1 + 1 / localSteps))
-  expect(() => evaluateBytesFormula('8q')).toThrow('got q')
-})
-
 it('docs/reference/algorithms.md has a section for each algorithm, with what it sends', async () => {
   const page = await docs('reference/algorithms.md')
-  for (const { id, title, goodFor, whatIsSent, bytesPerStepFormula } of algorithms) {
+  for (const { id, title, goodFor, whatIsSent } of algorithms) {
     expect(page).toContain(`## ${title}: \`${id}\`\n\n${goodFor}.\n`)
     expect(page).toContain(whatIsSent)
-    expect(page).toContain(bytesPerStepFormula)
   }
 })
 

@@ -1,6 +1,6 @@
 /*
- * Finds how many bytes an algorithm sends per worker and step, for the manual: once from the
- * formula in its definition, and once by running it.
+ * Finds how many bytes an algorithm sends per worker and step, for the manual: once from its
+ * definition, and once by running it.
  */
 
 import { runQuadratic } from '../../cluster/index.ts'
@@ -10,8 +10,10 @@ import {
   buildModel,
   compressorSchema,
   createCompressor,
+  listTransfers,
   mixingMatrix,
   shapes10,
+  sum,
 } from '../../engine/index.ts'
 
 /**
@@ -20,65 +22,48 @@ import {
  */
 export const referenceSetup = {
   workers: 8,
-  degree: 2,
   dimension: buildModel('resnet20-gn', shapes10.manifest).size,
   localSteps: 4,
   topK: 2_725,
 }
 
-/** Returns the values of the variables that an algorithm's `bytesPerStepFormula` may use. */
-const getFormulaVariables = ({
-  dimension,
-  topK,
-  workers,
-  degree,
-  localSteps,
-}: typeof referenceSetup): Readonly<Record<string, number>> => ({
-  D: dimension,
-  k: topK,
-  N: workers,
-  deg: degree,
-  K: localSteps,
-  H: localSteps,
-})
-
 /**
- * Evaluates a formula such as `8k (N-1) / K` by recursive descent. Adjacent factors are multiplied.
+ * Returns the formula of the payload per worker and step, and its value. A sparse entry counts with
+ * 4 bytes for its position.
  */
-export function evaluateBytesFormula(formula: string, setup = referenceSetup): number {
-  const variables = getFormulaVariables(setup)
-  const tokens: string[] = formula.match(/\d+|[a-zA-Z]+|[-+/()]/g) ?? []
-  const parseSum = (): number => {
-    let total = parseProduct()
-    while (tokens[0] === '+' || tokens[0] === '-')
-      total += tokens.shift() === '+' ? parseProduct() : -parseProduct()
-    return total
+export function computeBytesPerStep(definition: AlgorithmDefinition, setup = referenceSetup) {
+  const terms = listTransfers(definition, getHyperparameters(definition, setup)).map(
+    ({ method, period, vectors, messages, isReset }) => {
+      const partners = method === 'mix' ? computeMeanDegree(definition, setup) : setup.workers - 1
+      const roundBytes = 4 * vectors.length * setup.dimension + 8 * messages * setup.topK
+      const content = messages > 0 ? `${8 * messages}k` : `${4 * vectors.length}D`
+      const divisor = period === 1 ? '' : ` / ${isReset ? 'H' : 'K'}`
+      return {
+        formula: `${content} ${method === 'mix' ? 'deg' : '(N-1)'}${divisor}`,
+        bytes: (roundBytes * partners) / period,
+      }
+    },
+  )
+  return {
+    formula: terms.map(({ formula }) => formula).join(' + '),
+    bytes: sum(terms.map(({ bytes }) => bytes)),
   }
-  const parseProduct = (): number => {
-    let total = parseFactor()
-    while (tokens.length > 0 && !/^[-+)]$/.test(tokens[0])) {
-      if (tokens[0] === '/') {
-        tokens.shift()
-        total /= parseFactor()
-      } else total *= parseFactor()
-    }
-    return total
-  }
-  const parseFactor = (): number => {
-    const token = tokens.shift() ?? ''
-    if (token !== '(') {
-      const value = variables[token] ?? Number(token)
-      if (Number.isNaN(value))
-        throw new RangeError(
-          `${formula}: got ${token}; expected a number or one of ${Object.keys(variables).join(', ')}`,
-        )
-      return value
-    }
-    const bracketedValue = parseSum()
-    tokens.shift()
-    return bracketedValue
-  }
-  return parseSum()
+}
+
+const chooseTopology = ({ topologies }: AlgorithmDefinition) =>
+  topologies?.names.includes('ring') === false ? 'chain' : 'ring'
+
+const computeMeanDegree = (definition: AlgorithmDefinition, { workers }: typeof referenceSetup) =>
+  chooseTopology(definition) === 'ring' ? 2 : (2 * (workers - 1)) / workers
+
+function getHyperparameters(
+  { hyperparameters }: AlgorithmDefinition,
+  { localSteps }: typeof referenceSetup,
+) {
+  return hyperparameters.parse({
+    ...('localSteps' in hyperparameters.shape && { localSteps }),
+    ...('resetInterval' in hyperparameters.shape && { resetInterval: localSteps }),
+  })
 }
 
 /**
@@ -92,11 +77,7 @@ export async function measureBytesPerStep(
 ): Promise<number> {
   const workers = Math.min(setup.workers, definition.maxWorkers ?? setup.workers)
   const { dimension, localSteps, topK } = setup
-  const hyperparameterSchemas = definition.hyperparameters.shape
-  const hyperparameters = definition.hyperparameters.parse({
-    ...('localSteps' in hyperparameterSchemas && { localSteps }),
-    ...('resetInterval' in hyperparameterSchemas && { resetInterval: localSteps }),
-  })
+  const hyperparameters = getHyperparameters(definition, setup)
   const compressorContext = { size: dimension, seed: 1, worker: 0 }
   const compressor = createCompressor(
     compressorSchema.parse({ id: 'top-k', ratio: topK / dimension }),
@@ -126,12 +107,7 @@ export async function measureBytesPerStep(
       hyperparameters,
       compressor,
       resetCompressor: compressor,
-      matrices: [
-        mixingMatrix(
-          definition.topologies?.names.includes('ring') === false ? 'chain' : 'ring',
-          workers,
-        ),
-      ],
+      matrices: [mixingMatrix(chooseTopology(definition), workers)],
       learningRate: new Array<number>(localSteps).fill(0.1),
       weightDecay: 0,
       initial: new Array<number>(dimension).fill(0),

@@ -11,7 +11,7 @@ import {
   formatPseudocode,
 } from '../../engine/index.ts'
 import { type FieldSpec, formatMarkdownTable, listSchemaFields } from '../../library/index.ts'
-import { evaluateBytesFormula, measureBytesPerStep, referenceSetup } from './bytes.ts'
+import { computeBytesPerStep, measureBytesPerStep, referenceSetup } from './bytes.ts'
 
 // The pseudocode of the optimizers in engine/optimizers.
 const ADAM_PSEUDOCODE = `x = x - eta weightDecay x                                (AdamW)
@@ -160,21 +160,20 @@ async function renderSection(
     reconstructedFrom,
     whatIsSent,
     whenMembersChange,
-    bytesPerStepFormula,
     partners,
     topologies,
   } = definition
+  const { formula, bytes } = computeBytesPerStep(definition)
   const formatMegabytes = (bytes: number) => `${(bytes / 1e6).toFixed(3)} MB`
   const [computedBytesText, measuredBytesText] = [
-    evaluateBytesFormula(bytesPerStepFormula),
+    bytes,
     await measureBytesPerStep(definition, backend),
   ].map(formatMegabytes)
   const sourceFile = MUON_PRESET_IDS.includes(id) ? 'muon-presets.ts' : `${id}.ts`
   const fields = listSchemaFields(definition.hyperparameters)
   const measuredText =
     measuredBytesText === computedBytesText ? '' : `, measured ${measuredBytesText}`
-  const bytesText =
-    partners === 'nobody' ? '' : ` ${bytesPerStepFormula}: ${computedBytesText}${measuredText}.`
+  const bytesText = partners === 'nobody' ? '' : ` ${formula}: ${computedBytesText}${measuredText}.`
   const sharedFields = fields.filter((field) => sharedFieldByKey.has(getSharingKey(field)))
   const ownFields = fields.filter((field) => !sharedFields.includes(field))
   return [

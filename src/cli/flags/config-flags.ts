@@ -24,6 +24,7 @@ import {
   type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
+  refuseTwoLengths,
   resolveConfig,
   resolveSettingsFile,
   type SettingsFile,
@@ -42,19 +43,23 @@ import {
   formatFieldIssue,
   formatFlagUsage,
   getFieldFlag,
+  implyOwnRule,
   isFileContentSetting,
+  listRuleNumbers,
   parseDraftChoices,
   parseFieldNumber,
   parseNumbersInSettings,
   recipeField,
+  removeDraftFields,
   runFields,
+  setRuleNumber,
   toDraft,
   toFlag,
 } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { formatFlagDefault, formatFlagHelp, getHelpGroup } from './flag-help.ts'
 import { acceptOneOf, suggestNames } from './flag-values.ts'
-import { readNamedFiles } from './named-files.ts'
+import { readNamedFiles, readRuleFile } from './named-files.ts'
 import { parseSettingsJson } from './repeated-keys.ts'
 
 /**
@@ -146,13 +151,7 @@ export async function planWithFlags<Plan extends { resolved: ResolvedSettings }>
     formatName: getFlagForPath,
   }
   try {
-    if ('steps' in draft && 'epochs' in draft)
-      throw new ConfigError([
-        {
-          field: 'epochs',
-          message: `got ${draft.epochs}, but --steps says already how long the run is`,
-        },
-      ])
+    refuseTwoLengths(draft, getFlagForPath)
     const runPlan = await planRun(parseDraftChoices(draft), options)
     if (!flags.dryRun) printRecipeValues(runPlan.resolved, options)
     printFasterBackendHint(draft.backend)
@@ -235,34 +234,21 @@ function parseFlagsToDraft(flags: Record<string, unknown>): Draft {
  * @throws ConfigError naming the file
  */
 async function readFileFlags(draft: Draft): Promise<Draft> {
-  const draftWithContent: Record<string, string | boolean> = {
-    ...(await readNamedFiles(draft, getFlagForPath)),
-  }
-  for (const { path } of flattenVariantFields(runFields).filter(({ kind }) => kind === 'lines')) {
-    const value = draft[path]
-    // A command that repeats a run has the rule's text instead of a file. Every line of a rule has
-    // an equals sign, which file names rarely have.
-    if (typeof value !== 'string' || /[=←＝]/.test(value)) continue
-    try {
-      draftWithContent[path] = await readTextFile(value, MAX_RULE_FILE_BYTES)
-    } catch (error) {
-      if (!(error instanceof TextError)) throw error
-      throw new ConfigError([
-        {
-          field: getFieldFlag({ path }),
-          message: `got ${quoteValue(value)}, which ${error.message}; allowed: a file with the lines of a rule, or these lines`,
-        },
-      ])
-    }
-  }
-  // An update rule implies the algorithm `own-rule`.
-  return RULE_PATH in draftWithContent && !('algorithm.id' in draftWithContent)
-    ? { 'algorithm.id': 'own-rule', ...draftWithContent }
-    : draftWithContent
+  const draftWithContent = await readNamedFiles(draft, getFlagForPath)
+  return moveFlagsIntoRule(implyOwnRule(await readRuleFile(draftWithContent, '--rule')))
 }
 
-const RULE_PATH = 'algorithm.rule'
-const MAX_RULE_FILE_BYTES = 100_000
+/** A flag such as `--gamma 0.5` sets the number of that name in a typed rule. */
+function moveFlagsIntoRule(draft: Draft): Draft {
+  if (draft['algorithm.id'] !== 'own-rule') return draft
+  return listRuleNumbers(String(draft['algorithm.rule'] ?? '')).reduce((result, { name }) => {
+    const path = `algorithm.${name}`
+    const value = path in draft ? parseFieldNumber(path, String(draft[path])) : null
+    if (value === null) return result
+    const rule = setRuleNumber(String(result['algorithm.rule']), name, String(value))
+    return { ...removeDraftFields(result, path), 'algorithm.rule': rule }
+  }, draft)
+}
 
 /** Rewords an issue so that it names the flag instead of the setting's path. */
 function toFlagIssue({ field: path, message }: ConfigIssue): ConfigIssue {
@@ -281,15 +267,15 @@ const MAX_CONFIG_BYTES = 2_000_000
  */
 async function readConfigFile(file: string): Promise<SettingsFile> {
   try {
-    const settings = migrateSettings(
-      parseSettingsJson(await readTextFile(file, MAX_CONFIG_BYTES)),
-      {
-        parseValues(values) {
-          printAmbiguousNumbers(values, (path) => `${file}: ${path}`)
-          return parseChoices(parseNumbersInSettings(values))
-        },
+    const json = parseSettingsJson(await readTextFile(file, MAX_CONFIG_BYTES))
+    // The summary of a run contains its settings.
+    const { schema, config } = Object(json)
+    const settings = migrateSettings(schema === 'tabswarm/summary/1' ? config : json, {
+      parseValues(values) {
+        printAmbiguousNumbers(values, (path) => `${file}: ${path}`)
+        return parseChoices(parseNumbersInSettings(values))
       },
-    )
+    })
     // The file is checked without the flags, so that its mistakes are reported as its own.
     resolveSettingsFile(settings)
     return settings

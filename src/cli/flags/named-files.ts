@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { ConfigError, quoteValue, TextError } from '../../engine/index.ts'
 import { type Draft, fieldByPath, fileSettings } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
@@ -46,4 +47,27 @@ export async function readNamedFiles(
     }
   }
   return draftWithContent
+}
+
+const MAX_RULE_FILE_BYTES = 100_000
+
+/**
+ * Returns the draft with the text of its update rule, if it names a file for that.
+ * @param field how errors name the setting
+ * @param folder what a relative path begins from; default: the working directory
+ * @throws ConfigError
+ */
+export async function readRuleFile(draft: Draft, field: string, folder = '.'): Promise<Draft> {
+  const value = draft['algorithm.rule']
+  // Every line of a rule has an equals sign, which file names rarely have.
+  if (typeof value !== 'string' || /[=←＝]/.test(value)) return draft
+  const file = resolve(folder, resolveInputPath(value))
+  const rule = await readTextFile(file, MAX_RULE_FILE_BYTES).catch((error: unknown) => {
+    if (!(error instanceof TextError)) throw error
+    const allowed = `a file with the lines of a rule${folder === '.' ? '' : ` (relative to ${folder})`}, or these lines`
+    throw new ConfigError([
+      { field, message: `got ${quoteValue(value)}, which ${error.message}; allowed: ${allowed}` },
+    ])
+  })
+  return { ...draft, 'algorithm.rule': rule }
 }

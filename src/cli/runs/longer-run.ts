@@ -1,5 +1,5 @@
 /*
- * Extends a run that is resumed with more steps, epochs or rounds.
+ * Extends a run that is resumed with more steps, epochs, megabytes or rounds.
  */
 
 import {
@@ -7,12 +7,13 @@ import {
   computeLearningRate,
   countUnfrozenSteps,
   getProgressUnit,
+  lengthSettings,
   parseRunConfig,
   type RunConfig,
 } from '../../engine/index.ts'
 import { parseFieldNumber } from '../../library/index.ts'
 
-export const lengthFlags = ['steps', 'epochs', 'rounds'] as const
+export const lengthFlags = [...lengthSettings, 'rounds'] as const
 
 /**
  * Returns the run's configuration with the total length that the flags ask for, or null if that is
@@ -36,6 +37,7 @@ export function applyRequestedLength(
   const longerConfig = parseRunConfig({
     ...config,
     epochs: 0,
+    megabytes: 0,
     rounds: 0,
     [lengthFlag]: parseFieldNumber(lengthFlag, String(flags[lengthFlag])) ?? flags[lengthFlag],
   })
@@ -65,7 +67,12 @@ export function adaptToLongerRun(
     freezeStep < completedSteps
       ? { ...longerConfig, freezeBatchNorm: 1 - freezeStep / longerConfig.steps }
       : longerConfig
-  const stepsPerEpoch = parseRunConfig({ ...originalConfig, epochs: 1, rounds: 0 }).steps
+  const stepsPerEpoch = parseRunConfig({
+    ...originalConfig,
+    epochs: 1,
+    rounds: 0,
+    megabytes: 0,
+  }).steps
   const getLearningRate = (run: RunConfig, step: number) =>
     Number(computeLearningRate(run, step, stepsPerEpoch).toPrecision(2))
   const notes = [

@@ -65,7 +65,7 @@ export function formatRunResult(summary: RunSummary): string {
       `${progressUnit}s`,
       ...(languageModel ? ['accuracy', 'bits'] : [score.name]),
       ...(showsPersonalized ? ['personalized'] : []),
-      'sent',
+      'upload',
       `${languageModel ? 'tokens' : getDataNouns(config.dataset).examples}/s`,
     ],
     ...workerRows,
@@ -90,7 +90,8 @@ export function formatRunResult(summary: RunSummary): string {
         ]
       : []),
     ...formatTaskMetrics(summary),
-    `${unlessClientSampling(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${formatMegabytes(sentBytes.payload)} payload${formatPayloadShares(sentBytes)}, ${formatMegabytes(sentBytes.framing)} framing, ${formatMegabytes(sentBytes.control)} control`,
+    `${unlessClientSampling(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}all workers sent ${formatMegabytes(sentBytes.payload)} payload${formatPayloadShares(sentBytes)}, ${formatMegabytes(sentBytes.framing)} framing, ${formatMegabytes(sentBytes.control)} control`,
+    ...formatCostLines(summary),
     ...formatSkewLines(summary),
     ...formatAngleLines(summary),
     ...formatClientLines(summary),
@@ -192,6 +193,18 @@ function formatPayloadShares({ payload, byKind }: RunSummary['sentBytes']): stri
   return sentKinds.length > 0
     ? ` (${sentKinds.map((kind) => `${kind} ${Math.round((100 * byKind[kind]) / payload)} %`).join(', ')})`
     : ''
+}
+
+function formatCostLines({ config, uploadPerWorker = 0, target }: RunSummary): string[] {
+  const formatMegabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
+  const budgetText = config.megabytes > 0 ? `, of a budget of ${config.megabytes} MB` : ''
+  const lines = [`upload per worker: ${formatMegabytes(uploadPerWorker)}${budgetText}`]
+  if (!target) return lines
+  const { accuracy, reached } = target
+  const outcome = reached
+    ? `reached after ${reached.step} ${getProgressUnit(config)}s, ${formatMegabytes(reached.uploadPerWorker)} of upload per worker and ${reached.seconds.toFixed(1)} s`
+    : 'not reached'
+  return [...lines, `target of ${Number((100 * accuracy).toFixed(2))} %: ${outcome}`]
 }
 
 function formatAngleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): string[] {

@@ -87,7 +87,7 @@ export class WorkerLog {
       `${getProgressUnit(run.config)} ${step} of ${run.config.steps}`,
       ...(roundProgress ? [`${roundProgress.learned} of ${roundProgress.of} clients here`] : []),
       ...(Number.isFinite(loss) ? [`loss ${loss.toFixed(3)}`] : []),
-      `${megabytes.toFixed(1)} MB sent`,
+      `${megabytes.toFixed(1)} MB uploaded`,
       roomSizeText,
     ]
     return { activity: run.phase === 'paused' ? 'paused' : 'training', details }

@@ -1,5 +1,5 @@
 /*
- * Combines the workers' evaluation events into the result of a run and its learning curve. Each
+ * Combines the workers' evaluation events into the result of a run. Each
  * worker evaluates its local model; some evaluations also test the averaged model, the mean of all
  * workers. Summaries, sweeps, the dashboard and assignments all use this. The keys are stored in
  * files.
@@ -9,19 +9,17 @@ import { z } from 'zod'
 import {
   computeMean,
   type EvaluationEvent,
-  type FinishedEvent,
   formatNameList,
   getDataNouns,
   getDataTraits,
+  isAttacker,
   lacksLocalResults,
   type RunConfig,
   resolveInputFormat,
-  sum,
 } from '../../engine/index.ts'
 
-const amountSchema = z.number().min(0)
 /** An accuracy as a fraction. A regression has its R² in that place, which can be negative. */
-const accuracySchema = z.number().max(1)
+export const accuracySchema = z.number().max(1)
 
 /** Accuracies of the workers' local models, and of the averaged one; null if that was not tested. */
 export const scoresSchema = z.object({
@@ -80,14 +78,16 @@ export interface RunResult {
 
 /**
  * Returns the result of the last evaluation, or null before the first. Workers that were lost
- * before it are left out.
- * @param evaluations at least the last one of each worker
+ * before it are left out, and so are those that attack.
+ * @param allEvaluations at least the last one of each worker
  * @param lastAveraged the last one that has tested the averaged model, if that was earlier
  */
 export function computeRunResult(
-  evaluations: readonly EvaluationEvent[],
+  config: RunConfig,
+  allEvaluations: readonly EvaluationEvent[],
   lastAveraged?: EvaluationEvent,
 ): RunResult | null {
+  const evaluations = allEvaluations.filter(({ rank }) => !isAttacker(config, rank))
   const step = evaluations.reduce((maxStep, evaluation) => Math.max(maxStep, evaluation.step), 0)
   const evaluationByRank = new Map(
     evaluations
@@ -240,104 +240,6 @@ export function listClassNotes(
       : []),
   ]
 }
-
-/**
- * Returns the bytes that all workers, or all clients, would have sent to a server as float32. Null
- * until a worker has finished.
- */
-export const countServerBytes = (finishedEvents: readonly FinishedEvent[]): number | null =>
-  finishedEvents.length === 0
-    ? null
-    : Float32Array.BYTES_PER_ELEMENT *
-      sum(finishedEvents.map(({ serverScalars }) => serverScalars.up))
-
-/** One evaluation of the averaged model. */
-export const evaluationSchema = z.object({
-  step: z.int().min(0),
-  epoch: amountSchema,
-  accuracy: accuracySchema,
-  /** Null also stands for infinity, which JSON lacks. */
-  loss: z.number().nullable(),
-  consensusDistance: amountSchema.nullable(),
-  /**
-   * Payload and framing sent by all workers up to this evaluation, or what clients would have sent
-   * to a server.
-   */
-  sentBytes: amountSchema,
-  seconds: amountSchema,
-})
-export type Evaluation = z.output<typeof evaluationSchema>
-
-/** More points than any figure can show. */
-export const MAX_CURVE_POINTS = 1_000
-
-/** What a worker reports at an evaluation, without the results of single classes. */
-export type WorkerEvaluation = Omit<
-  EvaluationEvent,
-  'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'
->
-
-/**
- * Groups the workers' reports by step, ascending. Each group is indexed by rank, and has holes for
- * workers that were lost.
- */
-export function groupEvaluationsByStep(reports: Iterable<WorkerEvaluation>): WorkerEvaluation[][] {
-  const reportsByStep = new Map<number, WorkerEvaluation[]>()
-  for (const report of reports) {
-    const workers = reportsByStep.get(report.step) ?? []
-    workers[report.rank] = report
-    reportsByStep.set(report.step, workers)
-  }
-  return [...reportsByStep].sort(([a], [b]) => a - b).map(([, workers]) => workers)
-}
-
-/**
- * Builds the learning curve of the averaged model. Evaluations that did not test it are left out.
- * @param combineSeconds returns the time of an evaluation from those of its workers, whose clocks
- * differ: their mean in charts, and the latest in sweeps
- * @param maxPoints a longer curve is thinned out evenly; its last point is always kept
- */
-export function buildAveragedCurve(
-  reports: Iterable<WorkerEvaluation>,
-  combineSeconds: (seconds: number[]) => number,
-  maxPoints = MAX_CURVE_POINTS,
-): Evaluation[] {
-  // What a lost worker had sent still counts.
-  const sentBytesByRank = new Map<number, number>()
-  const curve = groupEvaluationsByStep(reports).flatMap((reportsByRank): Evaluation[] => {
-    const workers = reportsByRank.filter(Boolean)
-    for (const { rank, payloadBytes, framingBytes } of workers)
-      sentBytesByRank.set(rank, payloadBytes + framingBytes)
-    const { step, epoch, averagedAccuracy, averagedLoss, consensusDistance } = workers[0]
-    if (averagedAccuracy === null) return []
-    const seconds = combineSeconds(workers.map((worker) => worker.seconds))
-    return [
-      {
-        step,
-        epoch,
-        accuracy: averagedAccuracy,
-        loss: averagedLoss,
-        consensusDistance,
-        sentBytes: sum(sentBytesByRank.values()),
-        seconds,
-      },
-    ]
-  })
-  const stride = Math.ceil(curve.length / maxPoints)
-  return curve.filter((_, i) => (curve.length - 1 - i) % stride === 0)
-}
-
-/**
- * For runs with simulated clients: replaces the bytes of a curve by those that the clients would
- * have sent, which are the same in every round. The workers' own bytes only depend on how many of
- * them simulate the clients.
- * @param bytes what all clients would have sent to a server after `steps` rounds
- */
-export const withClientBytes = (
-  curve: readonly Evaluation[],
-  bytes: number,
-  steps: number,
-): Evaluation[] => curve.map((point) => ({ ...point, sentBytes: (bytes * point.step) / steps }))
 
 /**
  * Returns the 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not

@@ -9,12 +9,12 @@ import {
   type DatasetCopy,
   type FinishedEvent,
   findPartnerKind,
-  isAttacker,
   type MetricEvent,
   type PayloadByKind,
   type Provenance,
   type RefusedEvent,
   type RunConfig,
+  reachesTarget,
   type SelfTest,
   type StepEvent,
   type StoredConfig,
@@ -24,8 +24,10 @@ import {
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
+import { findTargetResult, type TargetResult } from './curve.ts'
 import { type Disagreement, listDisagreements } from './disagreement.ts'
-import { computeRunResult, countServerBytes, type RunResult, type Scores } from './result.ts'
+import { computeRunResult, type RunResult, type Scores } from './result.ts'
+import { computeUploadPerWorker, countServerBytes } from './traffic.ts'
 import {
   describeRosterChanges,
   EARLIER_TRAINER_WARNING,
@@ -129,17 +131,22 @@ export interface RunSummary {
   refused: Pick<RefusedEvent, 'sender' | 'reason' | 'count'>[]
   /** Sum over all workers. */
   sentBytes: SummedBytes
+  /** Payload and framing, as the mean over the workers that took part. Absent in older files. */
+  uploadPerWorker?: number
+  /** Only in a run with a target accuracy. */
+  target?: TargetResult
   /**
    * Relative communication cost as defined in section 5 of the GMC paper: the float values to and
    * from a parameter server, divided by the (N + 1) D T of uncompressed DMSGD, for N workers, D
    * parameters and T steps. An index-value pair counts as two values, and a broadcast counts once.
-   * Null for gossip, with clients, and unless the run has finished.
+   * Gossip has no server, so all its payload counts, in units of 4 bytes. Null with clients, if
+   * nothing is sent, and unless the run has finished.
    */
   relativeCommunicationCost: number | null
   /**
    * The relative cost if a broadcast counts once for each worker, divided by 2 N D T. The paper's
-   * text also allows this reading. Absent if `relativeCommunicationCost` is null, and in older
-   * files.
+   * text also allows this reading. Absent for gossip, if `relativeCommunicationCost` is null, and
+   * in older files.
    */
   relativeUnicastCost?: number
   /**
@@ -169,12 +176,14 @@ export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'no
 }
 
 /**
- * Summary of a run under way. It keeps only the last event of each type, worker and sender, and one
- * of each change of roster, which is all that a summary needs, so its memory does not grow with the
+ * Summary of a run under way. It keeps only the last event of each type, worker and sender, one of
+ * each change of roster, and the evaluation that reached the target, which is all that a summary needs, so its memory does not grow with the
  * run. Events of one worker must arrive in order.
  */
 export class RunningSummary {
   private readonly lastEvents = new Map<string, MetricEvent>()
+
+  private readonly targetEvents = new Map<number, MetricEvent>()
 
   constructor(readonly facts: SummaryFacts) {}
 
@@ -187,13 +196,19 @@ export class RunningSummary {
         this.lastEvents.set(key, event)
       return
     }
+    const { targetAccuracy } = this.facts.config
+    const isAtTarget =
+      event.type === 'evaluation' &&
+      targetAccuracy > 0 &&
+      reachesTarget(event.averagedAccuracy, targetAccuracy)
+    if (isAtTarget && !this.targetEvents.has(event.rank)) this.targetEvents.set(event.rank, event)
     const keySuffix = event.type === 'refused' ? ` ${event.sender} ${event.reason}` : ''
     this.lastEvents.set(`${event.type} ${event.rank}${keySuffix}`, event)
   }
 
   /** Returns all events that it keeps. Another summary that receives them continues from here. */
   events(): MetricEvent[] {
-    return [...this.lastEvents.values()]
+    return [...new Set([...this.targetEvents.values(), ...this.lastEvents.values()])]
   }
 
   build(status: RunSummary['status']): RunSummary {
@@ -248,13 +263,12 @@ export function summarizeRun(
     addPayload(sentBytes.byKind, worker.sentBytes.byKind)
   }
   const evaluations = events.filter((event) => event.type === 'evaluation')
-  const result = computeRunResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
+  const result = computeRunResult(config, evaluations)
   const finishedEvents = eventsByRank.flatMap(
     (workerEvents) => workerEvents.findLast((event) => event.type === 'finished') ?? [],
   )
   const budget = computePrivacyBudget(config, simulated || wasSimulated, events)
-  const isGossipWithRosterChanges =
-    findPartnerKind(config) === 'neighbors' && events.some(({ type }) => type === 'view')
+  const target = findTargetResult(config, events)
   const disagreement = listDisagreements(
     eventsByRank.flatMap(
       (workerEvents) => workerEvents.findLast(({ type }) => type === 'sketch') ?? [],
@@ -291,12 +305,9 @@ export function summarizeRun(
     }),
     refused: summarizeRefusals(events),
     sentBytes,
-    // Gossip has no server, so it gets no relative cost. It counts server traffic only for the
-    // global average after workers have come or gone.
-    ...computeRelativeCosts(
-      usesClientSampling(config) || isGossipWithRosterChanges ? [] : finishedEvents,
-      workerCount,
-    ),
+    uploadPerWorker: computeUploadPerWorker(events),
+    ...(target && { target }),
+    ...computeRelativeCosts(config, finishedEvents, workerCount, sentBytes.payload),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce(
@@ -339,15 +350,21 @@ function readSentBytes(lastStepEvent: StepEvent | undefined): SummedBytes {
 }
 
 function computeRelativeCosts(
+  config: RunConfig,
   finishedEvents: FinishedEvent[],
   workerCount: number,
+  payloadBytes: number,
 ): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
   const [firstEvent] = finishedEvents
-  if (!firstEvent || firstEvent.serverScalars.down === 0) return { relativeCommunicationCost: null }
+  if (!firstEvent || usesClientSampling(config)) return { relativeCommunicationCost: null }
+  const denseScalars = firstEvent.parameters * firstEvent.steps
+  if (findPartnerKind(config) === 'neighbors' && payloadBytes > 0)
+    return { relativeCommunicationCost: payloadBytes / 4 / ((workerCount + 1) * denseScalars) }
+  if (firstEvent.serverScalars.down === 0) return { relativeCommunicationCost: null }
   const uploadedScalars = sum(finishedEvents.map((event) => event.serverScalars.up))
   const computeCost = (broadcastCopies: number) =>
     (uploadedScalars + broadcastCopies * firstEvent.serverScalars.down) /
-    ((workerCount + broadcastCopies) * firstEvent.parameters * firstEvent.steps)
+    ((workerCount + broadcastCopies) * denseScalars)
   return {
     relativeCommunicationCost: computeCost(1),
     relativeUnicastCost: computeCost(workerCount),

@@ -126,11 +126,8 @@ export function watchForWarnings(config: RunConfig): (event: MetricEvent) => str
 export const identifyRosterChange = ({ view: rosterNumber, message }: ViewEvent): string =>
   `${rosterNumber} ${message.split('. ')[0]}`
 
-/**
- * Returns one sentence for each time that a worker came, left or restarted, which changes a run's
- * result.
- */
-export function describeRosterChanges(events: readonly MetricEvent[]): string[] {
+/** Returns one event for each time that a worker came, left or restarted, in their order. */
+export function listRosterChanges(events: readonly MetricEvent[]): ViewEvent[] {
   const changes = new Map<string, ViewEvent>()
   for (const event of events) {
     if (event.type !== 'view') continue
@@ -138,9 +135,14 @@ export function describeRosterChanges(events: readonly MetricEvent[]): string[] 
     // Every worker reports a change, but one that has just joined does not know the step yet.
     if (event.step > (changes.get(key)?.step ?? -1)) changes.set(key, event)
   }
-  const sortedChanges = [...changes.values()].sort((a, b) => a.step - b.step)
-  return sortedChanges.map(({ step, message }) => `The workers changed at step ${step}: ${message}`)
+  return [...changes.values()].sort((a, b) => a.step - b.step)
 }
+
+/** Each of these changes a run's result. */
+export const describeRosterChanges = (events: readonly MetricEvent[]): string[] =>
+  listRosterChanges(events).map(
+    ({ step, message }) => `The workers changed at step ${step}: ${message}`,
+  )
 
 export const EARLIER_TRAINER_WARNING =
   'This run began with an earlier trainer. Today’s trainer continues or repeats it with slightly different numbers.'

@@ -164,6 +164,7 @@ class SingleThreadSimulation implements LocalSimulation {
       from: savedState,
       transport: this.network.transport(selfId),
       isSimulated: true,
+      evaluatesForFree: !simulatesTime,
       evaluatesAtStart: this.options.evaluatesAtStart,
       load: data.load,
       backend: simulatesTime

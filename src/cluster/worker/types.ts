@@ -49,6 +49,8 @@ export interface RunWorkerOptions {
    * nobody can predict it.
    */
   isSimulated?: boolean
+  /** Set in a simulation without a network, where evaluations cost no traffic. */
+  evaluatesForFree?: boolean
   /** Set if the untrained model is evaluated too. */
   evaluatesAtStart?: boolean
   load: DataLoader

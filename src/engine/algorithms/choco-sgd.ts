@@ -22,7 +22,6 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1902.00340',
   whatIsSent:
     'The compressed change of the model since it was last sent, to every neighbor after every step.',
-  bytesPerStepFormula: '8k deg',
   pseudocode: () => `
       x = x - eta g
       c = compress(x - h)

@@ -26,12 +26,15 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2007.13221',
   whatIsSent:
     'The compressed momentum step after every step, and the compressed residual every H steps.',
-  bytesPerStepFormula: '8k (N-1) (1 + 1/H)',
   pseudocode: ({ nesterov }) => `
       m = beta m + g,  p = eta ${formatStepDirection('m', nesterov)}
       r = p - C2(p)
       x = x - average(C2(p)) - r,  e = e - r
       every H steps:  r = e - C1(e),  x = x - e + average(C1(e)) + r,  e = r`,
+  transfers: ({ resetInterval }) => [
+    { method: 'average', period: 1, vectors: [], messages: 1 },
+    { method: 'average', period: Number(resetInterval), vectors: [], messages: 1, isReset: true },
+  ],
   equations: ({ nesterov }) => ({
     point: 'x_i',
     step: [

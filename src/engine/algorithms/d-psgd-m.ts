@@ -19,7 +19,6 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Lin et al. (2021), DSGDm and DSGDm-N',
   arxiv: '2102.04761',
   whatIsSent: 'The model to every neighbor after every step; the momentum stays.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: ({ nesterov }) => `
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}

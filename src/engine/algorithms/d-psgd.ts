@@ -16,7 +16,6 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Lian et al. (2017)',
   arxiv: '1705.09056',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       x = x - eta g
       x = mix(x)`,

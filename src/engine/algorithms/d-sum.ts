@@ -28,7 +28,6 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom:
     'a third party’s summary of the paper and the serial method that it generalizes (Yan et al. 2018)',
   whatIsSent: 'The model to every neighbor every K steps; with “mix momentum” also the momentum.',
-  bytesPerStepFormula: '4D deg / K',
   // The pseudocode that the dashboard shows. A test runs it against `create`.
   pseudocode: ({ mixMomentum }) => `
       m = beta m + g

@@ -21,7 +21,6 @@ export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Tang et al. (2018)',
   arxiv: '1803.07068',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       d = g + (x_before - x) / eta_before - g_before
       x = mix(x - eta d)`,

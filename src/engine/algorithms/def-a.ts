@@ -18,7 +18,6 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2004.05298',
   whatIsSent:
     'The compressed sum of residual and local momentum step, after every step; evaluated at the model minus the mean residual.',
-  bytesPerStepFormula: '8k (N-1)',
   pseudocode: () => `
       g = grad(x - lambda e)
       m = beta m + g

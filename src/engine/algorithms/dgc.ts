@@ -24,12 +24,12 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '1712.01887',
   whatIsSent:
     'The compressed sum of the local momenta since each entry was last sent, after every step.',
-  bytesPerStepFormula: '8k (N-1)',
   pseudocode: ({ masking }) => `
       u = beta u + g
       v = v + u
       x = x - eta average(C(v))
       v = 0 at the sent positions${masking ? ', and u = 0 there too' : ''}`,
+  transfers: () => [{ method: 'average', period: 1, vectors: [], messages: 1 }],
   equations: ({ masking }) => ({
     point: 'w',
     step: [

@@ -35,7 +35,6 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2311.08105',
   reconstructedFrom: 'the paper’s abstract and an implementation by others',
   whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStepFormula: '4D (N-1) / K',
   pseudocode: () => `
       m = beta m + g
       x = x - eta m

@@ -20,7 +20,6 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'GMC paper (arXiv 1905.12948), eq. 3',
   arxiv: '1905.12948',
   whatIsSent: 'The gradient to every other worker after every step.',
-  bytesPerStepFormula: '4D (N-1)',
   pseudocode: ({ nesterov }) => `
       g = average(g)
       m = beta m + g

@@ -14,11 +14,11 @@ export const dpa1g: typeof dpa = {
   goodFor: 'DPA with half the bytes',
   whatIsSent:
     'One vector to every neighbor after every step: four times the fast iterate, then the model.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       g, y and u as in DPA           except in every fifth step
       x = (1 - a) x + a y
       x = mix(x)                     only in every fifth step`,
+  transfers: () => [{ method: 'mix', period: 1, vectors: ['model'], messages: 0 }],
   equations: () => ({
     point: gradientPointTex,
     step: [

@@ -71,12 +71,15 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   url: 'https://openreview.net/forum?id=8Tew0zEsuF',
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The fast iterate and then the model to every neighbor after every step.',
-  bytesPerStepFormula: '8D deg',
   pseudocode: () => `
       g = grad(b y + (1 - b) x)      b falls from ${B_SCHEDULE.from} to ${B_SCHEDULE.to} in the first ${100 * B_SCHEDULE.share} % of the run
       y' = mix(y - eta (beta u + g))
       u = (1 - momentumRate) u + momentumRate (y - y') / eta, y = y'
       x = mix((1 - a) x + a y)       a falls from averagingStart to averagingEnd / steps`,
+  transfers: () => [
+    { method: 'mix', period: 1, vectors: ['model'], messages: 0 },
+    { method: 'mix', period: 1, vectors: ['tracker'], messages: 0 },
+  ],
   equations: () => ({
     point: gradientPointTex,
     step: [

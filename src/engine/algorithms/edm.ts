@@ -22,7 +22,6 @@ export const edm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2501.19082',
   reconstructedFrom: 'the paper’s abstract and a summary by others',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       m = beta m + g
       d = m - m_before + (x_before - x) / eta_before

@@ -25,7 +25,6 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'implementations by others that agree',
   whatIsSent:
     'The compressed change of the momentum since it was last sent; sparse up and sparse down, after every step.',
-  bytesPerStepFormula: '8k (N-1)',
   pseudocode: () => `
       m = beta m + g
       c = compress(m - h)

@@ -63,7 +63,6 @@ export function defineAdaptiveAlgorithm(
     source: 'Reddi et al. (2021), Algorithm 2',
     arxiv: '2003.00295',
     whatIsSent: 'The model to every other worker every K steps.',
-    bytesPerStepFormula: '4D (N-1) / K',
     pseudocode: () => `
       x = x - eta g
       every K steps:
@@ -71,6 +70,9 @@ export function defineAdaptiveAlgorithm(
         u = outerBeta u + (1 - outerBeta) d
         ${meanSquarePseudocode}
         x = x_start + serverLr u / (sqrt(v) + tau)`,
+    transfers: ({ localSteps }) => [
+      { method: 'average', period: Number(localSteps), vectors: ['model'], messages: 0 },
+    ],
     equations: () => ({
       point: 'x_i',
       step: [gradientStep],

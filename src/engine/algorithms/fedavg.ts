@@ -19,7 +19,6 @@ export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'McMahan et al. (2017)',
   arxiv: '1602.05629',
   whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStepFormula: '4D (N-1) / K',
   pseudocode: () => `
       x = x - eta g
       every K steps:  x = average(x)`,

@@ -22,7 +22,6 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Hsu, Qi, Brown (2019)',
   arxiv: '1909.06335',
   whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStepFormula: '4D (N-1) / K',
   pseudocode: () => `
       x = x - eta g
       every K steps:

@@ -32,7 +32,6 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Acar et al. (2021), Algorithm 1',
   arxiv: '2111.04263',
   whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStepFormula: '4D (N-1) / K',
   pseudocode: () => `
       x = x - eta (g + dynamicAlpha (x - x_start + p))
       every K steps:

@@ -20,10 +20,12 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Wang et al. (2020)',
   arxiv: '2007.07481',
   whatIsSent: 'The model and one number to every other worker every K steps.',
-  bytesPerStepFormula: '4(D+1) (N-1) / K',
   pseudocode: () => `
       x = x - eta g
       after K_i steps:  d = average((x_start - x) / K_i),  x = x_start - average(K_i) d`,
+  transfers: ({ localSteps }) => [
+    { method: 'average', period: Number(localSteps), vectors: ['model'], messages: 0 },
+  ],
   equations: () => ({
     point: 'x_i',
     step: [gradientStep],

@@ -28,7 +28,6 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Li et al. (2020), Algorithm 2',
   arxiv: '1812.06127',
   whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStepFormula: '4D (N-1) / K',
   pseudocode: () => `
       g = g + proximalMu (x - x_start)
       x = x - eta g

@@ -20,7 +20,6 @@ export const gmcPlus: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the paper’s prose, its lemmas and its tables, and the code of DEF',
   whatIsSent:
     'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
-  bytesPerStepFormula: '8k (N-1)',
   pseudocode: () => `
       g = grad(x - lambda eta e)
       u = e + g + beta q

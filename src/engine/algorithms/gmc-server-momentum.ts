@@ -19,7 +19,6 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
   reconstructedFrom: 'the paper’s prose, its lemmas and its tables',
   whatIsSent:
     'The compressed sum of residual and gradient up; the paper sends the dense momentum down, while here every worker computes it.',
-  bytesPerStepFormula: '8k (N-1)',
   pseudocode: () => `
       u = e + g
       c = compress(u)

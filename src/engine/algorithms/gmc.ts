@@ -20,7 +20,6 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the paper’s prose, its lemmas and its tables',
   whatIsSent:
     'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
-  bytesPerStepFormula: '8k (N-1)',
   pseudocode: () => `
       u = e + g + beta q
       c = compress(u)

@@ -20,7 +20,6 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Yu, Jin, Yang (2019), Algorithm 2',
   arxiv: '1905.03817',
   whatIsSent: 'The model and the momentum to every neighbor after every step.',
-  bytesPerStepFormula: '8D deg',
   pseudocode: ({ option }) => `
       u = beta u + g
       x = x - eta ${formatStepDirection('u', option === 'nesterov')}

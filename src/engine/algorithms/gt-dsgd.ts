@@ -22,7 +22,6 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Pu and Nedic (2021), adapt-then-combine form',
   arxiv: '1805.11454',
   whatIsSent: 'The model and the gradient tracker to every neighbor after every step.',
-  bytesPerStepFormula: '8D deg',
   pseudocode: () => `
       v = v + g - g_before
       x = mix(x - eta v)

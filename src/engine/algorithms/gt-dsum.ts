@@ -58,7 +58,6 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'a third party’s summary of the paper and the serial method that it generalizes (Yan et al. 2018). With momentumChanges = each-round, the rule for the momentum is the lab’s own reading, and borrows its term with 1/3 from quasi-global momentum (Lin et al. 2021)',
   whatIsSent:
     'The model and the mean corrected gradient to every neighbor every K steps; with a momentum that changes at each step, the momentum too.',
-  bytesPerStepFormula: '8D deg / K',
   pseudocode: ({ momentumChanges }) =>
     momentumChanges === 'each-round'
       ? `

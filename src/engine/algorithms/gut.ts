@@ -26,7 +26,6 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2305.04792',
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: () => `
       d = g + mu ((x_before - x) / eta_before - g_before)
       x = mix(x - eta d)`,

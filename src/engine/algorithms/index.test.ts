@@ -7,7 +7,7 @@ it('lists every algorithm of this folder, each in the file named after its id, u
   })
   const inFolder = Object.entries(files).flatMap(([file, exports]) =>
     Object.values(exports).flatMap((value) =>
-      value?.bytesPerStepFormula === undefined ? [] : [`${value.id} in ${file}`],
+      value?.whatIsSent === undefined ? [] : [`${value.id} in ${file}`],
     ),
   )
   expect(

@@ -150,7 +150,7 @@ export const getEffectiveOptimizer = ({
 }: {
   algorithm: AlgorithmConfig
   optimizer: OptimizerConfig
-}): OptimizerConfig => findAlgorithm(algorithm.id)?.ownOptimizer?.(algorithm) ?? optimizer
+}): OptimizerConfig => findAlgorithm(algorithm)?.ownOptimizer?.(algorithm) ?? optimizer
 
 /**
  * Returns whom the workers of a run exchange vectors with, such as their neighbors or everybody.
@@ -160,3 +160,7 @@ export const findPartnerKind = ({
 }: {
   algorithm: AlgorithmConfig
 }): AlgorithmDefinition['partners'] => findAlgorithm(algorithm)?.partners ?? 'neighbors'
+
+/** Returns the id of the algorithm whose tuned hyperparameters a run gets from recipes. */
+export const getTunedAlgorithmId = ({ algorithm }: { algorithm: AlgorithmConfig }): string =>
+  findAlgorithm(algorithm)?.tunedLike ?? algorithm.id

@@ -19,7 +19,6 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Liu et al. (2024)',
   arxiv: '2301.01313',
   whatIsSent: "The model and the round's mean step to every neighbor every K steps.",
-  bytesPerStepFormula: '8D deg / K',
   pseudocode: () => `
       x = x - eta (g + c)
       every K steps:

@@ -15,7 +15,6 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Seeing what workers learn without each other',
   source: 'no communication: one end of every comparison',
   whatIsSent: 'Nothing.',
-  bytesPerStepFormula: '0',
   pseudocode: ({ nesterov }) => `
       m = beta m + g
       x = x - eta ${formatStepDirection('m', nesterov)}`,

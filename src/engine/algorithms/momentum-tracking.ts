@@ -18,7 +18,6 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
   source: 'Takezawa et al. (2022)',
   arxiv: '2209.15505',
   whatIsSent: 'The model and the momentum tracker to every neighbor after every step.',
-  bytesPerStepFormula: '8D deg',
   pseudocode: () => `
       u = beta u + g
       x = mix(x) - eta (u - c)

@@ -26,7 +26,6 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the authors’ code',
   whatIsSent:
     'The compressed changes of the model and of the momentum tracker since they were last sent, after every step.',
-  bytesPerStepFormula: '16k deg',
   pseudocode: () => `
       m = beta m + g
       v = v + gamma (p - q) + m - m_before

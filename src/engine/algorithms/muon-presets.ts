@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { beta, coefficientField } from '../optimizers/hyperparameters.ts'
-import { optimizerSchema } from '../optimizers/index.ts'
+import { createMuonConfig } from '../optimizers/index.ts'
 import { exchange, line, meanOverWorkers } from '../rules/notation.ts'
 import { dmsgd } from './dmsgd.ts'
 import { gtDsgd } from './gt-dsgd.ts'
@@ -13,13 +13,9 @@ import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta: coefficientField(0.8, String(beta.description)) })
 
-const createMuonConfig = ({ beta }: { beta?: unknown }) =>
-  optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
-
 const muonPseudocode = `
-      b = beta b + v
-      x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(v + beta b)   for each inner matrix
-      x = x - eta adam(v)                                               for the other weights`
+      x = x - eta muon(v)
+      muonBeta = beta`
 
 const muonEquations = [
   line`b_i \leftarrow \beta\, b_i + v_i`,
@@ -42,13 +38,13 @@ function withMuon({
   const create: Preset['create'] = (ownHyperparameters, parts) =>
     algorithm.create(ownHyperparameters as never, {
       ...parts,
-      optimizer: createMuonConfig(ownHyperparameters),
+      optimizer: createMuonConfig(ownHyperparameters.beta),
     })
   return {
     ...algorithm,
     hyperparameters,
     stepsPerRound: () => 1,
-    ownOptimizer: createMuonConfig,
+    ownOptimizer: ({ beta }: { beta?: unknown }) => createMuonConfig(beta),
     create,
   }
 }
@@ -66,7 +62,7 @@ export const gtMuon: Preset = {
     'The lab’s own: gradient tracking (Pu and Nedic 2021) with Muon (Jordan 2024), after DeMuon (He et al. 2025)',
   pseudocode: () => `
       v = mix(v + g - g_before)
-      x = mix(x) (1 - eta weightDecay)${muonPseudocode}`,
+      x = mix(x)${muonPseudocode}`,
   equations: () => ({
     point: 'x_i',
     step: [
@@ -89,8 +85,7 @@ export const dMuon: Preset = {
   goodFor: 'The fewest bytes on non-IID shards, with 1-bit gradients',
   source: 'The lab’s own name for Muon (Jordan 2024) on the mean gradient',
   pseudocode: () => `
-      v = average(g)
-      x = x (1 - eta weightDecay)${muonPseudocode}`,
+      v = average(g)${muonPseudocode}`,
   equations: () => ({
     point: 'x_i',
     step: [

@@ -30,7 +30,6 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'the authors’ code',
   whatIsSent:
     'The model to every neighbor every K steps; with random-matching, that is one other worker.',
-  bytesPerStepFormula: '4D deg / K',
   pseudocode: () => `
       m = beta m + g
       x = x - eta m

@@ -28,7 +28,6 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2601.01493',
   reconstructedFrom: 'summaries by others',
   whatIsSent: 'The model to every neighbor every K steps, while the next K steps are computed.',
-  bytesPerStepFormula: '4D deg / K',
   pseudocode: () => `
       m = beta m + g
       x = x - eta m

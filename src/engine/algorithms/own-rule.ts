@@ -4,16 +4,16 @@
  */
 
 import { z } from 'zod'
+import { createMuonConfig } from '../optimizers/index.ts'
 import { compileRule, formatRuleProblems, getRuleProgram } from '../rules/compile.ts'
 import { isTimeVarying, topologyNames } from '../topology/graphs.ts'
 import {
-  countSent,
   createRuleAlgorithm,
+  listProgramTransfers,
   needsCommonModel,
-  type SentCounts,
 } from './from-rule/algorithm.ts'
 import { findCompressible } from './from-rule/compression.ts'
-import type { AlgorithmDefinition } from './types.ts'
+import type { AlgorithmDefinition, Transfer } from './types.ts'
 
 /** The rule that the editor starts with: momentum and gossip. */
 const DEFAULT_RULE = `m = beta m + g
@@ -49,7 +49,6 @@ export const ownRule: OwnRule = {
   goodFor: 'A custom update that you type, as a paper prints it',
   source: 'Typed, not from a paper',
   whatIsSent: 'What its lines mix or average.',
-  bytesPerStepFormula: '4D deg / K',
   pseudocode: ({ rule }) => rule,
   whenMembersChange: 'All vectors except the models begin again, as at the start.',
   partners: 'neighbors',
@@ -58,8 +57,8 @@ export const ownRule: OwnRule = {
   hyperparameters,
   // A rule that communicates in every step has rounds of one step.
   stepsPerRound: ({ rule }) => {
-    const { step } = countSent(getRuleProgram(rule))
-    return step.vectors + step.messages > 0 ? 1 : getRuleProgram(rule).stepsPerRound
+    const program = getRuleProgram(rule)
+    return listProgramTransfers(program)[0]?.period ?? program.stepsPerRound
   },
   create: ({ rule }, parts) => createRuleAlgorithm(getRuleProgram(rule), parts),
 }
@@ -80,52 +79,49 @@ const accumulatingRestrictions = {
 export function defineOwnRule(text: string): OwnRule {
   const compilation = compileRule(text)
   if ('problems' in compilation) return ownRule
-  const {
-    method: exchangeKind,
-    step: sentPerStep,
-    round: sentPerRound,
-  } = countSent(compilation.rule.program)
-  const compressedMessageCount = sentPerStep.messages + sentPerRound.messages
-  const partnersByExchange = { mix: 'neighbors', average: 'everybody' } as const
+  const { program } = compilation.rule
+  const transfers = listProgramTransfers(program)
+  const mixes = transfers.filter(({ method }) => method === 'mix')
+  const hasMessages = ({ messages }: Transfer) => messages > 0
+  const tracksGradients = mixes.some(
+    ({ period, vectors }) => period === 1 && vectors.includes('tracker'),
+  )
   return {
     ...ownRule,
-    partners: exchangeKind === null ? 'nobody' : partnersByExchange[exchangeKind],
-    compressorCount: compressedMessageCount > 0 ? 1 : 0,
-    ...findCompressible(compilation.rule.program),
-    whatIsSent: describeWhatIsSent(
-      exchangeKind,
-      sentPerStep,
-      sentPerRound,
-      compilation.rule.program.stepsPerRound,
-    ),
-    ...(compressedMessageCount > 0 && exchangeKind === 'mix' && accumulatingRestrictions),
-    ...(needsCommonModel(compilation.rule.program) && {
+    partners: findPartners(transfers),
+    compressorCount: transfers.some(hasMessages) ? 1 : 0,
+    ...findCompressible(program),
+    whatIsSent: describeTransfers(transfers),
+    ...(tracksGradients && { hasCloseModels: true }),
+    ...(program.muonBeta !== null && {
+      ownOptimizer: () => createMuonConfig(program.muonBeta),
+      ...(tracksGradients && { tunedLike: 'gt-muon' }),
+    }),
+    ...(mixes.some(hasMessages) && accumulatingRestrictions),
+    ...(needsCommonModel(program) && {
       whyNoSecureAggregation:
         'Its workers never average their models, from which all could continue when one of them leaves.',
     }),
   }
 }
 
-function describeWhatIsSent(
-  exchangeKind: 'mix' | 'average' | null,
-  sentPerStep: SentCounts,
-  sentPerRound: SentCounts,
-  stepsPerRound: number,
-): string {
-  if (exchangeKind === null) return 'Nothing.'
-  const describeCounts = ({ vectors, messages }: SentCounts) =>
-    [
-      ...(vectors > 0 ? [vectors === 1 ? 'one vector' : `${vectors} vectors`] : []),
-      ...(messages > 0
-        ? [messages === 1 ? 'one compressed vector' : `${messages} compressed vectors`]
-        : []),
+/** A rule that both gossips and averages needs a topology, so it counts as gossip. */
+function findPartners(transfers: readonly Transfer[]): OwnRule['partners'] {
+  if (transfers.length === 0) return 'nobody'
+  return transfers.some(({ method }) => method === 'mix') ? 'neighbors' : 'everybody'
+}
+
+function describeTransfers(transfers: readonly Transfer[]): string {
+  const listCount = (count: number, noun: string) =>
+    count === 0 ? [] : [count === 1 ? `one ${noun}` : `${count} ${noun}s`]
+  const parts = transfers.map(({ method, period, vectors, messages }) => {
+    const content = [
+      ...listCount(vectors.length, 'vector'),
+      ...listCount(messages, 'compressed vector'),
     ].join(' and ')
-  const parts = [
-    ...(describeCounts(sentPerStep) ? [`${describeCounts(sentPerStep)} after every step`] : []),
-    ...(describeCounts(sentPerRound)
-      ? [`${describeCounts(sentPerRound)} after every ${stepsPerRound} steps`]
-      : []),
-  ]
-  const text = parts.join(', and ')
-  return `${text[0].toUpperCase()}${text.slice(1)}, to every ${exchangeKind === 'mix' ? 'neighbor' : 'other worker'}.`
+    const when = period === 1 ? 'step' : `${period} steps`
+    return `${content} after every ${when}, to every ${method === 'mix' ? 'neighbor' : 'other worker'}`
+  })
+  const text = parts.join('; ') || 'nothing'
+  return `${text[0].toUpperCase()}${text.slice(1)}.`
 }

@@ -20,7 +20,6 @@ export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Yu, Jin, Yang (2019), Algorithm 1',
   arxiv: '1905.03817',
   whatIsSent: 'The model and the momentum to every other worker every K steps.',
-  bytesPerStepFormula: '8D (N-1) / K',
   pseudocode: ({ option }) => `
       u = beta u + g
       x = x - eta ${formatStepDirection('u', option === 'nesterov')}

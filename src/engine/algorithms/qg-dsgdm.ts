@@ -26,7 +26,6 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Lin et al. (2021)',
   arxiv: '2102.04761',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: ({ nesterov }) => `
       m = beta h + g
       x' = mix(x - eta ${formatStepDirection('m', nesterov)})

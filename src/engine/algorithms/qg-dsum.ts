@@ -24,7 +24,6 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Strongly non-IID shards, and few messages',
   source: 'The lab’s own: D-SUM (Du, Cheng, Ni 2024) with quasi-global momentum (Lin et al. 2021)',
   whatIsSent: 'The model to every neighbor every K steps.',
-  bytesPerStepFormula: '4D deg / K',
   pseudocode: (_, pull) => `
       x = x - eta (s g + (1 - s (1 - beta)) (beta m + g))
       every K steps:

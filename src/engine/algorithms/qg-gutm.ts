@@ -31,7 +31,6 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2305.04792',
   reconstructedFrom: 'the authors’ code',
   whatIsSent: 'The model to every neighbor after every step.',
-  bytesPerStepFormula: '4D deg',
   pseudocode: (_, pull) => `
       v = beta m + g + mu c
       u = x - eta v

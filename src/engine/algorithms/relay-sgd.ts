@@ -18,11 +18,11 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Vogels et al. (2021)',
   arxiv: '2110.04175',
   whatIsSent: 'A sum of models to every neighbor on the tree after every step.',
-  bytesPerStepFormula: '8D (N-1) / N',
   pseudocode: () => `
       x = x - eta g
       send j:  x + the sums received in the previous step from the neighbors other than j, with the count of models in it
       x = (x + all sums received in this step + (N - count) x_0) / N`,
+  transfers: () => [{ method: 'mix', period: 1, vectors: ['model'], messages: 0 }],
   equations: () => ({
     point: 'x_i',
     step: [

@@ -19,7 +19,6 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Karimireddy et al. (2020), option II',
   arxiv: '1910.06378',
   whatIsSent: 'The model and the control variate to every other worker every K steps.',
-  bytesPerStepFormula: '8D (N-1) / K',
   pseudocode: () => `
       x = x - eta (g - c + d)
       every K steps:

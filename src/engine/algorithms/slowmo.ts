@@ -27,7 +27,6 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Wang et al. (2020)',
   arxiv: '1910.00643',
   whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStepFormula: '4D (N-1) / K',
   pseudocode: () => `
       m = beta m + g
       x = x - eta m

@@ -38,7 +38,6 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   arxiv: '2508.15706',
   reconstructedFrom: 'summaries by others that agree',
   whatIsSent: 'The compressed sum of residual and progress to every other worker every K steps.',
-  bytesPerStepFormula: '8k (N-1) / K',
   pseudocode: ({ overSenders }) => `
       m = beta m + g
       x = x - eta m

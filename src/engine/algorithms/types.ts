@@ -169,6 +169,19 @@ export interface AlgorithmParts extends LocalStepParts {
   steps?: number
 }
 
+/** What a worker sends to each of its partners, once in `period` steps. */
+export interface Transfer {
+  /** `mix` goes to the neighbors, and `average` to everybody. */
+  method: 'mix' | 'average'
+  period: number
+  /** the kinds of its dense vectors */
+  vectors: readonly VectorKind[]
+  /** the number of its compressed vectors */
+  messages: number
+  /** whether `resetCompressor` makes these, and not `compressor` */
+  isReset?: true
+}
+
 /** An algorithm as data: the form, the flags, the docs and the reference cases all read it. */
 export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   id: string
@@ -191,17 +204,13 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   /** one sentence for the dashboard and the docs */
   whatIsSent: string
   /**
-   * Payload of each worker per step, with 4 bytes for each sparse position. D: parameters; k:
-   * entries that a compressor keeps; N: workers; deg: neighbors of each; K: steps per round; H:
-   * steps between resets. A test compares this with what is sent.
-   */
-  bytesPerStepFormula: string
-  /**
    * Returns the pseudocode of a worker, in the notation of `engine/rules`. Hyperparameters appear
    * under their names, and localSteps as K. A test runs it against `create`.
    */
   pseudocode(hyperparameters: z.infer<z.ZodObject<H>>, pull?: number): string
-  /** only for algorithms that this notation cannot express: their lines in TeX */
+  /** only for algorithms whose pseudocode is no valid rule: what they send (transfers.ts) */
+  transfers?(hyperparameters: Readonly<Record<string, unknown>>): Transfer[]
+  /** its lines in TeX, if the notation of rules cannot express them all */
   equations?(hyperparameters: z.infer<z.ZodObject<H>>): Equations
   /**
    * with whom a worker exchanges: its neighbors in the topology, everybody (however the run
@@ -244,6 +253,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * and on a model's learning rate
    */
   ownOptimizer?(hyperparameters: Readonly<Record<string, unknown>>): OptimizerConfig
+  /** for a typed rule: the id of the built-in algorithm whose tuned hyperparameters it gets */
+  tunedLike?: string
   /**
    * For algorithms that need other learning rates than momentum SGD. A recipe is a model's tuned
    * training settings. `plain` is for models without one. Models with a recipe multiply their

@@ -72,3 +72,13 @@ export function formatNameList(names: readonly string[]): string {
     ? `${names.slice(0, MAX_LISTED_NAMES).join(', ')} and ${omittedCount} more`
     : names.join(', ')
 }
+
+/** Returns the function's result, or the message of the `LabError` that it throws. */
+export function catchLabError<T>(compute: () => T): T | string {
+  try {
+    return compute()
+  } catch (error) {
+    if (error instanceof LabError) return error.message
+    throw error
+  }
+}

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { countKeptEntries, gatherValues, largestMagnitudes, ratio } from './select.ts'
-import type { CompressorDefinition } from './types.ts'
+import type { CompressorContext, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   ratio,
@@ -24,22 +24,9 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   title: 'Top-k in each chunk',
   source: 'Sarfi et al. (2025), SparseLoCo',
   hyperparameters,
-  create({ ratio, chunkSize }, { size, tensors: tensorSizes }) {
-    const chunks = (tensorSizes ?? [size]).flatMap((tensorSize) => {
-      const chunkCount = Math.max(1, Math.floor(tensorSize / chunkSize))
-      return Array.from({ length: chunkCount }, (_, i) => {
-        const length =
-          Math.floor(((i + 1) * tensorSize) / chunkCount) -
-          Math.floor((i * tensorSize) / chunkCount)
-        return {
-          length,
-          k: Math.min(
-            length,
-            countKeptEntries(ratio, tensorSizes ? Math.max(length, chunkSize) : length),
-          ),
-        }
-      })
-    })
+  create(settings, context) {
+    const { size } = context
+    const chunks = listChunks(settings, context)
     const totalKeptCount = chunks.reduce((sum, { k }) => sum + k, 0)
     return {
       async compress(v) {
@@ -56,4 +43,25 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
       },
     }
   },
+}
+
+/** Returns the length of each chunk, and the number k of its entries that are sent. */
+export function listChunks(
+  { ratio, chunkSize }: z.output<typeof hyperparameters>,
+  { size, tensors: tensorSizes }: Pick<CompressorContext, 'size' | 'tensors'>,
+) {
+  return (tensorSizes ?? [size]).flatMap((tensorSize) => {
+    const chunkCount = Math.max(1, Math.floor(tensorSize / chunkSize))
+    return Array.from({ length: chunkCount }, (_, i) => {
+      const length =
+        Math.floor(((i + 1) * tensorSize) / chunkCount) - Math.floor((i * tensorSize) / chunkCount)
+      return {
+        length,
+        k: Math.min(
+          length,
+          countKeptEntries(ratio, tensorSizes ? Math.max(length, chunkSize) : length),
+        ),
+      }
+    })
+  })
 }

@@ -26,6 +26,10 @@ export type OptimizerConfig = z.output<typeof optimizerSchema>
 
 export const optimizers = { sgd, momentum, adam, adamw, muon, 'muon-sgd': muonSgd }
 
+/** Returns Muon's settings for an algorithm of which it is a part. */
+export const createMuonConfig = (matrixBeta: unknown): OptimizerConfig =>
+  optimizerSchema.parse({ id: 'muon', matrixBeta })
+
 /** Returns the weight decay that is added to every gradient: none if the optimizer decouples it. */
 export const getGradientDecay = ({ id }: OptimizerConfig, weightDecay: number): number =>
   optimizers[id].decaysModel ? 0 : weightDecay

@@ -26,6 +26,8 @@ export interface StepScalars {
   etaMean: number
   /** how many workers there are */
   size: number
+  /** the number of this step, from 1 */
+  t: number
 }
 
 /** A constant, or a number that is computed in each step. */
@@ -47,6 +49,11 @@ export type Node = {
   | { kind: 'gradient'; point: Node }
   | { kind: 'combination'; terms: readonly Term[] }
   | { kind: 'compressed'; operand: Node }
+  | /** the model after one step of Muon along `operand` */ {
+      kind: 'optimized'
+      model: Node
+      operand: Node
+    }
   | { kind: 'exchanged'; method: 'mix' | 'average'; operand: Node; overSenders?: true }
 )
 
@@ -60,6 +67,8 @@ export interface AnalyzedRule {
   /** the numbers that a line sets, such as beta = 0.9, in their order */
   numbers: { name: string; value: number; line: number }[]
   stepsPerRound: number
+  /** The momentum of Muon; null if the rule does not call `muon`. */
+  muonBeta: number | null
   step: Block
   round: Block | null
 }
@@ -71,6 +80,8 @@ export const beginsAsModel = (slot: string): boolean =>
   slot === MODEL_SLOT || /^x (start|before)/.test(slot)
 
 export const MAX_STEPS_PER_ROUND = 10_000
+/** As in the built-in GT-Muon. */
+const DEFAULT_MUON_BETA = 0.8
 const evaluateFactor = (factor: Factor, scalars: StepScalars) =>
   typeof factor === 'number' ? factor : factor(scalars)
 const combineFactors = (
@@ -128,6 +139,7 @@ class Analysis {
   private readonly startUses = new Map<string, number>()
   private readonly meanUses = new Map<string, number>()
   private stepsPerRound = 1
+  private muonBeta: number | null = null
 
   constructor(private readonly lines: readonly Assignment[]) {
     // A name is a vector if its expression contains one, directly or through other names. This
@@ -196,13 +208,6 @@ class Analysis {
           this.report(line, `“${name}” is computed here, but no line uses it to change the model`)
     if (![...nodes].some(({ kind }) => kind === 'gradient'))
       this.report(lastLine, 'no line uses the gradient g, so nothing would be learned')
-    const exchanges = [...nodes].filter((node) => node.kind === 'exchanged')
-    const conflicting = exchanges.find(({ method }) => method !== exchanges[0].method)
-    if (conflicting)
-      this.report(
-        conflicting.line,
-        'a rule either mixes with neighbors or averages over all workers; this one does both',
-      )
     const keepUsedResults = ({ results }: BlockBuilder) => ({
       results: new Map([...results].filter(([slot]) => slots.has(slot))),
     })
@@ -214,6 +219,7 @@ class Analysis {
     return {
       numbers,
       stepsPerRound: this.stepsPerRound,
+      muonBeta: this.muonBeta,
       step: keepUsedResults(stepBlock),
       round: roundBlock && keepUsedResults(roundBlock),
     }
@@ -281,6 +287,8 @@ class Analysis {
   private evaluateNumber(name: string, line: number): Factor {
     if (name === 'eta') return ({ eta }) => eta
     if (name === 'N') return ({ size }) => size
+    // A rule may give the name `t` a meaning of its own.
+    if (name === 't' && !this.isAssigned(name)) return ({ t }) => t
     const definition = this.numbers.get(name)
     if (!definition) return this.failOnUndefined(name, line)
     if (definition.factor === undefined) {
@@ -322,10 +330,7 @@ class Analysis {
         }
         if (!moment) return { factor: this.evaluateNumber(name, line) }
         if (name !== 'eta')
-          throw new RuleError(
-            line,
-            `“${name}” is a number that stays the same, so there is no “${name}_${moment}”`,
-          )
+          throw new RuleError(line, `“${name}” is a number, so there is no “${name}_${moment}”`)
         if (moment === 'start')
           throw new RuleError(line, 'there is “eta_before” and “eta_mean”, but no “eta_start”')
         return {
@@ -386,6 +391,18 @@ class Analysis {
     return this.lines.some((assignment) => assignment.name === name)
   }
 
+  /** Records the rule's call of `muon`, whose momentum is the number `muonBeta`. */
+  recordMuonUse(line: number): void {
+    if (this.muonBeta !== null)
+      throw new RuleError(line, 'a rule calls “muon” once, because Muon keeps one momentum')
+    const beta = this.isAssigned('muonBeta')
+      ? this.evaluateNumber('muonBeta', line)
+      : DEFAULT_MUON_BETA
+    if (typeof beta !== 'number' || beta < 0 || beta >= 1)
+      throw new RuleError(line, '“muonBeta” must be a fixed number from 0 to below 1, such as 0.8')
+    this.muonBeta = beta
+  }
+
   recordStartUse(name: string, line: number): void {
     this.startUses.set(name, this.startUses.get(name) ?? line)
   }
@@ -428,6 +445,7 @@ function mergeTerms(terms: readonly Term[]): Term[] {
 export function listInputs(node: Node): readonly Node[] {
   if (node.kind === 'combination') return node.terms.map(({ operand }) => operand)
   if (node.kind === 'gradient') return [node.point]
+  if (node.kind === 'optimized') return [node.model, node.operand]
   return node.kind === 'kept' ? [] : [node.operand]
 }
 
@@ -436,7 +454,7 @@ class BlockBuilder implements Block {
   readonly results = new Map<string, Node>()
   readonly assignments: { line: number; name: string; node: Node }[] = []
   private readonly slotNodes = new Map<string, Node>()
-  private readonly exchangeByInput = new Map<Node, Node>()
+  private readonly exchangeByInput = { mix: new Map<Node, Node>(), average: new Map<Node, Node>() }
   /**
    * For each name that is used as `name_before`: the values that it had at those uses, with the
    * slot that keeps each.
@@ -524,6 +542,7 @@ class BlockBuilder implements Block {
     const value = this.analysis.evaluate(operand, line, this)
     if ('factor' in value) throw new RuleError(line, `“${name}” takes a vector, such as ${name}(x)`)
     const node = this.toNode(value, line)
+    if (name === 'muon') return this.computeMuonDirection(node, line)
     if (overSenders) {
       if (node.kind !== 'compressed')
         throw new RuleError(
@@ -550,16 +569,31 @@ class BlockBuilder implements Block {
     }
   }
 
+  /**
+   * muon(v) = (x - x') / eta, where x' is the model after one step of the optimizer along v. So
+   * x - eta muon(v) is x', and the direction includes the optimizer's weight decay.
+   */
+  private computeMuonDirection(operand: Node, line: number): Value {
+    this.analysis.recordMuonUse(line)
+    const model = this.getCurrentValue(MODEL_SLOT, line)
+    return {
+      terms: [
+        { factor: ({ eta }) => 1 / eta, operand: model },
+        { factor: ({ eta }) => -1 / eta, operand: { kind: 'optimized', model, operand, line } },
+      ],
+    }
+  }
+
   private applyFunction(name: 'mix' | 'average' | 'compress', operand: Node, line: number): Node {
     if (name === 'compress') return { kind: 'compressed', operand, line }
     // A vector that is exchanged twice is sent only once.
-    const node = this.exchangeByInput.get(operand) ?? {
+    const node = this.exchangeByInput[name].get(operand) ?? {
       kind: 'exchanged',
       method: name,
       operand,
       line,
     }
-    this.exchangeByInput.set(operand, node)
+    this.exchangeByInput[name].set(operand, node)
     return node
   }
 

@@ -11,8 +11,6 @@
 import {
   type AnalyzedRule,
   type Block,
-  beginsAsModel,
-  evaluateFactor,
   type Factor,
   listInputs,
   MODEL_SLOT,
@@ -20,6 +18,7 @@ import {
   type Term,
 } from './analyze.ts'
 import { RuleError } from './syntax.ts'
+import { isModel, isTracker } from './vector-roles.ts'
 
 /**
  * Where a value is: one of the rule's vectors, a message, or the gradient, which must not be
@@ -37,15 +36,18 @@ export type Operation =
       terms: readonly { factor: Factor; operand: Source }[]
     }
   | { kind: 'compress'; operand: number; into: number }
+  /** Takes a step of Muon: moves the vector `model` along `direction`, which is overwritten. */
+  | { kind: 'optimize'; model: number; direction: number }
   /**
-   * Mixes or averages `vectors` in place, and `messages` into new messages. `model` is the vector
-   * that is the model, if any.
+   * Mixes or averages `vectors` in place, and `messages` into new messages. `model` and `tracker`
+   * are the vectors that have these roles, if any.
    */
   | {
       kind: 'exchange'
       method: 'mix' | 'average'
       vectors: readonly number[]
       model: number | null
+      tracker: number | null
       messages: readonly Transfer[]
     }
 
@@ -70,6 +72,7 @@ export interface Program {
   /** number of vectors, those for temporary values included */
   vectorCount: number
   stepsPerRound: number
+  muonBeta: AnalyzedRule['muonBeta']
   /** The operations of every gradient step. */
   step: readonly Operation[]
   /** The operations at the end of a round, after every `stepsPerRound` steps. */
@@ -83,7 +86,7 @@ const MAX_VECTORS = 24
 const MAX_EXCHANGES_PER_STEP = 4
 
 export function scheduleRule(rule: AnalyzedRule): Program {
-  const { step, round, stepsPerRound } = rule
+  const { step, round, stepsPerRound, muonBeta } = rule
   const slots = [
     ...new Set([
       MODEL_SLOT,
@@ -99,6 +102,7 @@ export function scheduleRule(rule: AnalyzedRule): Program {
   const program = {
     slots,
     stepsPerRound,
+    muonBeta,
     step: scheduleBlock(step),
     round: scheduleBlock(round),
     vectorCount: vectorCounter.count,
@@ -173,7 +177,9 @@ class Schedule {
       )
     for (let level = 0; level <= maxLevel; level++) {
       const isAtLevel = (node: Node) => levels.get(node) === level
-      this.exchange(nodes.filter((node) => node.kind === 'exchanged').filter(isAtLevel))
+      const exchanges = nodes.filter((node) => node.kind === 'exchanged').filter(isAtLevel)
+      this.exchange(exchanges.filter(({ method }) => method === 'mix'))
+      this.exchange(exchanges.filter(({ method }) => method === 'average'))
       for (const node of nodes.filter(isAtLevel)) this.compute(node)
     }
     this.breakCycles()
@@ -191,6 +197,13 @@ class Schedule {
       )
       this.sources.set(node, { storage: 'message', index: into })
       this.release(node.operand)
+    } else if (node.kind === 'optimized') {
+      const model = this.copyToVector(node.model, undefined)
+      const direction = this.copyToVector(node.operand, undefined)
+      this.operations.push({ kind: 'optimize', model, direction })
+      this.liveVectors.delete(direction)
+      for (const input of listInputs(node)) this.release(input)
+      this.place(node, model)
     } else if (node.kind === 'combination') this.combine(node, node.terms)
     this.moveResultsHome()
   }
@@ -246,6 +259,7 @@ class Schedule {
     const vectors: number[] = []
     const messages: Transfer[] = []
     let model: number | null = null
+    let tracker: number | null = null
     for (const node of nodes) {
       const source = this.getSource(node.operand)
       if (source.storage === 'message') {
@@ -261,13 +275,21 @@ class Schedule {
       this.place(node, index)
       vectors.push(index)
       if (model === null && isModel(node.operand, this.stepsPerRound)) model = index
+      else if (tracker === null && isTracker(node.operand)) tracker = index
     }
     if (vectors.length > (model === null ? MAX_VECTORS_PER_EXCHANGE - 1 : MAX_VECTORS_PER_EXCHANGE))
       throw new RuleError(
         nodes[0].line,
         `at most ${MAX_VECTORS_PER_EXCHANGE} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
       )
-    this.operations.push({ kind: 'exchange', method: nodes[0].method, vectors, model, messages })
+    this.operations.push({
+      kind: 'exchange',
+      method: nodes[0].method,
+      vectors,
+      model,
+      tracker,
+      messages,
+    })
     this.moveResultsHome()
   }
 
@@ -346,32 +368,4 @@ class Schedule {
       if (!this.liveVectors.has(index)) return index
     return this.vectorCounter.count++
   }
-}
-
-/**
- * Whether a vector is a model: a combination of models whose factors add up to 1. BatchNorm's
- * running statistics are sent along with such a vector.
- */
-function isModel(node: Node, stepsPerRound: number): boolean {
-  const sampleScalars = { eta: 0.1, etaBefore: 0.1, etaMean: 0.1, size: 4 }
-  const sharesByNode = new Map<Node, number>()
-  // The shares are memoized, because the number of paths back to the model can grow exponentially.
-  const getModelShare = (vector: Node): number => {
-    const value = sharesByNode.get(vector) ?? computeModelShare(vector)
-    sharesByNode.set(vector, value)
-    return value
-  }
-  const computeModelShare = (vector: Node): number => {
-    // This slot sums the models of all steps of a round.
-    if (vector.kind === 'kept' && vector.slot === `${MODEL_SLOT} sum`) return stepsPerRound
-    if (vector.kind === 'kept') return beginsAsModel(vector.slot) ? 1 : 0
-    if (vector.kind === 'combination')
-      return vector.terms.reduce(
-        (sum, term) =>
-          sum + evaluateFactor(term.factor, sampleScalars) * getModelShare(term.operand),
-        0,
-      )
-    return vector.kind === 'gradient' ? 0 : getModelShare(vector.operand)
-  }
-  return Math.abs(getModelShare(node) - 1) < 1e-6
 }

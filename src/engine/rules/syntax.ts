@@ -33,7 +33,7 @@ export class RuleError extends Error {
 }
 
 const functionNames = ['mix', 'average', 'compress', 'grad'] as const
-export type FunctionName = (typeof functionNames)[number]
+export type FunctionName = (typeof functionNames)[number] | 'muon'
 
 /**
  * The suffixes that select another value of a name: one step ago, when the round began, or the mean
@@ -288,8 +288,9 @@ class ExpressionParser {
     if (token.kind === 'sign') this.fail(this.describeUnexpected())
     this.position++
     if (token.kind === 'number') return this.parseNumber(token.text)
-    // Without brackets, `senderAverage` is an ordinary name, which rules of earlier releases may
-    // use.
+    // Without brackets, these two are ordinary names, which stored rules may use.
+    if (token.text === 'muon' && this.nextToken?.text === '(')
+      return { kind: 'call', name: 'muon', operand: this.parseFactor() }
     if (token.text === 'senderAverage' && this.nextToken?.text === '(')
       return { kind: 'call', name: 'average', operand: this.parseFactor(), overSenders: true }
     const name = functionNames.find((candidate) => candidate === token.text)

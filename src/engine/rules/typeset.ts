@@ -94,6 +94,8 @@ class Typesetter {
   readonly vectors: ReadonlySet<string>
   /** The names of the vectors that are equal on all workers, and so get no index. */
   private readonly commonVectors: ReadonlySet<string>
+  /** Whether `t` is a name of the rule's own, and not the number of the step. */
+  private readonly definesT: boolean
 
   constructor(
     { steps, round }: ParsedRule,
@@ -107,13 +109,15 @@ class Typesetter {
       previousNameCount = vectors.size + perWorkerNames.size
       for (const { name, value } of lines) {
         if (mentions(value, vectors, () => true)) vectors.add(name)
-        // An average is the same on all workers, while gossip and gradients differ. Compression
-        // depends on its argument.
-        const differsByWorker = (call: string) => (call === 'compress' ? null : call !== 'average')
+        // An average is the same on all workers, while gossip and gradients differ. Compression and
+        // Muon depend on their argument.
+        const differsByWorker = (call: string) =>
+          call === 'compress' || call === 'muon' ? null : call !== 'average'
         if (mentions(value, perWorkerNames, differsByWorker)) perWorkerNames.add(name)
       }
     }
     this.vectors = vectors
+    this.definesT = lines.some(({ name }) => name === 't')
     this.commonVectors = new Set([...vectors].filter((name) => !perWorkerNames.has(name)))
   }
 
@@ -135,6 +139,8 @@ class Typesetter {
       case 'call': {
         const { name, operand } = expression
         if (name === 'compress') return `C(${this.typesetExpression(operand, index)})`
+        if (name === 'muon')
+          return String.raw`\text{Muon}(${this.typesetExpression(operand, index)})`
         if (name === 'grad')
           return String.raw`\nabla F_${index}(${this.typesetExpression(operand, index)})`
         const inner =
@@ -176,7 +182,7 @@ class Typesetter {
   }
 
   /**
-   * Typesets a name. `moment` selects another value than the current one, such as `previousNameCount` or
+   * Typesets a name. `moment` selects another value than the current one, such as `before` or
    * `mean`.
    */
   private name(name: string, moment: string | undefined, index: string): string {
@@ -184,6 +190,7 @@ class Typesetter {
     if (name === 'eta' && moment === 'mean') return String.raw`\bar{\learningRate}`
     if (name === 'eta') return String.raw`\learningRate`
     if (name === 'N') return String.raw`\workers`
+    if (name === 't' && !this.definesT) return name
     if (!this.vectors.has(name)) return this.style.typesetNumber(name)
     const [, plain, primes] = /^(.*?)('*)$/.exec(name) as unknown as [string, string, string]
     const subscript = this.commonVectors.has(name) ? '' : `_${index}`

@@ -15,7 +15,6 @@ import { isPrivacySwitch } from '../protection/privacy.ts'
 import { applyConstraints } from './constraints/index.ts'
 import { ConfigError, type ConfigIssue, type SettingNote } from './errors.ts'
 import type { RunConfig } from './fields/index.ts'
-import { countRunSteps } from './fields/training.ts'
 import { addDerivedSettings, deriveSettings, type SettingsLayer } from './layers.ts'
 import {
   filterValues,
@@ -27,6 +26,7 @@ import {
   toSettingName,
 } from './paths.ts'
 import { mergeWithRecipes } from './recipes/index.ts'
+import { countRunSteps, isLengthSetting } from './run-length.ts'
 import type { ResolveContext, ResolvedSettings, ResolveOptions } from './types.ts'
 
 /** @throws ConfigError, which names each wrong field, its value and what is allowed */
@@ -107,13 +107,12 @@ function readChoicesOfFile(directChoices: SettingValues, { file, ...options }: R
 
 /**
  * Merges a file's choices with overrides. An override of `privacy.id` also replaces the file's
- * shorthand switches for privacy, and one of `steps` or `epochs` replaces the file's length.
+ * shorthand switches for privacy, and a length in any unit replaces the file's length.
  */
 function overrideChoices(fileChoices: SettingValues, overrides: SettingValues): SettingValues {
   const isReplaced = (path: string) =>
     (isPrivacySwitch(path) && 'privacy.id' in overrides) ||
-    (path === 'epochs' && 'steps' in overrides) ||
-    (path === 'steps' && 'epochs' in overrides)
+    (isLengthSetting(path) && Object.keys(overrides).some(isLengthSetting))
   return { ...filterValues(fileChoices, (path) => !isReplaced(path)), ...overrides }
 }
 
@@ -179,7 +178,7 @@ function resolveLayers(context: ResolveContext, omittedLayers: readonly string[]
     // Only `startFrom` can be undefined here, and `scratch` then counts as its default.
     if (value !== (values[path] ?? 'scratch')) origins[path] = 'implied'
   }
-  if (config.epochs > 0 || config.rounds > 0) origins.steps = 'implied'
+  if (config.epochs > 0 || config.rounds > 0 || config.megabytes > 0) origins.steps = 'implied'
   return {
     ...checked,
     config: addDerivedSettings(config, derivedValues),

@@ -42,8 +42,8 @@ export function resolveSettingsFile(
  * @param dataHash a hash of the user's own data, if the run has any
  */
 export function getRunIdentity(config: RunConfig, dataHash?: string): SettingValues {
-  // Epochs and rounds have been converted to `steps`.
-  const { epochs, rounds, batchSizes, batchSizesMeasured, workers, ...values } =
+  // Epochs, rounds and megabytes have been converted to `steps`.
+  const { epochs, rounds, megabytes, batchSizes, batchSizesMeasured, workers, ...values } =
     parseChoices(config)
   const isChanged = (path: string, value: unknown) =>
     String(value) !== String(findDefaultValue(config, path))

@@ -32,6 +32,8 @@ interface Agreement {
    * The first rank in `stayedRanks` that has already reached `step`. This worker is the *leader*.
    */
   leadingRank: number
+  /** Whether any worker has seen the evaluation at which the run stops. */
+  hasReachedTarget: boolean
 }
 
 type Averaging = (arrays: RoundArray[]) => Promise<void>
@@ -51,6 +53,7 @@ async function settleOnce(parts: TrainerParts): Promise<void> {
   await communicator.settle(progress.step)
   const agreement = await agreeOnStep(communicator, progress)
   progress.step = Math.min(agreement.step, config.steps)
+  progress.hasReachedTarget = agreement.hasReachedTarget
 
   const copyFromLeader = createAveraging(communicator, [agreement.leadingRank])
   // With simulated clients, all workers hold identical state. Copy one, because averaging would
@@ -97,11 +100,12 @@ async function restartForSecureAggregation({
 
 async function agreeOnStep(
   communicator: Communicator,
-  ownProgress: { joinKind: JoinKind; step: number },
+  ownProgress: TrainerParts['progress'],
 ): Promise<Agreement> {
-  const [joinKindCodes, steps] = await gatherIntegers(communicator, [
+  const [joinKindCodes, steps, targetFlags] = await gatherIntegers(communicator, [
     joinKindsOnWire.indexOf(ownProgress.joinKind),
     ownProgress.step,
+    Number(ownProgress.hasReachedTarget),
   ])
   const joinKinds = joinKindCodes.map((code) => joinKindsOnWire[code])
   const allRanks = [...joinKinds.keys()]
@@ -111,7 +115,8 @@ async function agreeOnStep(
   // A worker that has returned may have trained on alone, so its step does not count.
   const step = Math.max(...stayedRanks.map((rank) => steps[rank]))
   const leadingRank = stayedRanks.find((rank) => steps[rank] === step) ?? 0
-  return { joinKinds, stayedRanks, step, leadingRank }
+  const hasReachedTarget = stayedRanks.some((rank) => targetFlags[rank] === 1)
+  return { joinKinds, stayedRanks, step, leadingRank, hasReachedTarget }
 }
 
 /** An all-gather, done as an average in which each worker fills only the entry of its own rank. */

@@ -75,3 +75,15 @@ export function computeExplainedVariance(confusion: readonly Uint32Array[]): num
   // A row's index is its true bin, so `map` measures each row's predictions from the truth.
   return totalSquares === 0 ? 0 : 1 - sum(confusion.map(sumSquaredDistances)) / totalSquares
 }
+
+/** An accuracy may be rounded to just below a target that it equals. */
+export const reachesTarget = (accuracy: number | null, target: number): boolean =>
+  accuracy !== null && accuracy >= target - 1e-9
+
+/** Whether a run ends with the evaluation after this step. */
+export const isFinalEvaluation = (
+  run: { steps: number; stopAtTarget: boolean; targetAccuracy: number },
+  step: number,
+  averagedAccuracy: number | null,
+): boolean =>
+  step >= run.steps || (run.stopAtTarget && reachesTarget(averagedAccuracy, run.targetAccuracy))

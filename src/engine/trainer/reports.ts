@@ -27,6 +27,7 @@ export class MetricReporter {
       | 'classCounts'
       | 'datasetCopy'
       | 'communicator'
+      | 'evaluatesForFree'
       | 'onEvent'
       | 'onInsight'
     >,
@@ -112,7 +113,7 @@ export class MetricReporter {
           ),
         ),
       ),
-      sentBytes: this.counters.sent(),
+      sentBytes: { ...this.counters.sent(), ...(this.options.evaluatesForFree && { control: 0 }) },
       serverScalars: this.counters.totals().serverScalars,
       waitedFor: [...this.counters.waitedForMs()]
         .map(([rank, ms]) => ({ rank, ms }))

@@ -43,6 +43,8 @@ export interface TrainerOptions {
   device: DeviceObjects
   communicator: Communicator
 
+  /** Set in a simulation without a network, where evaluations cost no traffic. */
+  evaluatesForFree?: boolean
   /** Also evaluate the untrained model. All workers of a run must agree on this. */
   evaluatesAtStart?: boolean
 

@@ -22,6 +22,8 @@ export interface TrainerParts extends StepParts {
     /** Whether the worker has stayed in the run, has returned to it, or is new. */
     joinKind: JoinKind
     isStopped: boolean
+    /** Set once a run that stops at its target accuracy has it. */
+    hasReachedTarget: boolean
   }
   contexts: StepContexts
   reporter: MetricReporter
@@ -37,7 +39,12 @@ export function createTrainerParts(options: TrainerOptions): TrainerParts {
   // A worker that returns to a run has trained its model alone. A secure sum with few others would
   // reveal that model, so the worker drops it and joins as a new one.
   const joinKind = hasSecureAggregation && joinsAs === 'returned' ? 'new' : joinsAs
-  const progress = { step: savedState?.steps ?? 0, joinKind, isStopped: false }
+  const progress = {
+    step: savedState?.steps ?? 0,
+    joinKind,
+    isStopped: false,
+    hasReachedTarget: false,
+  }
 
   const device = new RecoverableDevice(options.device, options.recovery)
   const counters = new Counters(options.communicator, findEarlierTotals(options))

@@ -9,8 +9,10 @@
 import { findNextEvaluation, hasQuickEvaluations } from '../settings/rounds.ts'
 import { RosterChanged } from './communicator.ts'
 import { evaluateWorker } from './evaluate-worker.ts'
+import type { JointEvaluation } from './evaluation.ts'
 import { runInterruptibly } from './interruptions.ts'
 import { settleInRoster } from './membership.ts'
+import { isFinalEvaluation } from './metrics.ts'
 import { PauseGate } from './pausing.ts'
 import { saveWorker } from './saving.ts'
 import { recordStep, reportSteps } from './step-reports.ts'
@@ -32,7 +34,7 @@ export class Trainer {
     const { config, communicator } = this.options
     const { progress, counters, losses } = this.parts
     counters.start()
-    while (progress.step < config.steps) {
+    while (progress.step < config.steps && !progress.hasReachedTarget) {
       await this.pauseGate.waitForNextStep()
       if (progress.isStopped) {
         await losses.report()
@@ -44,12 +46,13 @@ export class Trainer {
         ? await runInterruptibly(this.parts, () => this.trainAndEvaluate())
         : 'interrupted'
       if (outcome === 'interrupted') await settleInRoster(this.parts)
+      else if (outcome && progress.hasReachedTarget) return this.reportEnd(outcome)
     }
     return this.finish()
   }
 
-  private async trainAndEvaluate(): Promise<void> {
-    const { config } = this.options
+  private async trainAndEvaluate(): Promise<JointEvaluation | null> {
+    const { config, evaluatesForFree } = this.options
     const { progress, modelState, contexts } = this.parts
     const { step } = progress
     // Fits the whitening layer before the first step, and calibrates BatchNorm before it freezes.
@@ -58,11 +61,19 @@ export class Trainer {
     if (step === 0 && (this.options.evaluatesAtStart || hasQuickEvaluations(config)))
       await evaluateWorker(this.parts)
     await this.trainStep(step)
-    const isEvaluationDue = findNextEvaluation(config, step) === progress.step
+    if (findNextEvaluation(config, step) !== progress.step) return null
     // To test the averaged model, all must send theirs. `limitsTraffic` skips that if it costs too
     // much.
-    if (isEvaluationDue)
-      await evaluateWorker(this.parts, { limitsTraffic: config.evaluateAveraged !== 'always' })
+    const needsAveraged = config.evaluateAveraged === 'always' || config.stopAtTarget
+    const evaluation = await evaluateWorker(this.parts, {
+      limitsTraffic: !needsAveraged && !evaluatesForFree,
+    })
+    progress.hasReachedTarget = isFinalEvaluation(
+      config,
+      progress.step,
+      evaluation.scores.averagedAccuracy,
+    )
+    return evaluation
   }
 
   /**
@@ -98,16 +109,19 @@ export class Trainer {
 
   /** Evaluates the final models together with the other workers, and reports the end. */
   private async finish(): Promise<boolean> {
-    const { progress, reporter } = this.parts
+    const { progress } = this.parts
     while (!progress.isStopped) {
       const evaluation = await runInterruptibly(this.parts, () => evaluateWorker(this.parts))
-      if (evaluation !== 'interrupted' && evaluation.averaged) {
-        reporter.reportFinished(progress.step, evaluation.averaged.parameters)
-        return true
-      }
+      if (evaluation !== 'interrupted' && this.reportEnd(evaluation)) return true
       await settleInRoster(this.parts)
     }
     return false
+  }
+
+  /** Returns false, and reports nothing, if the evaluation lacks the averaged model. */
+  private reportEnd({ averaged }: JointEvaluation): boolean {
+    if (averaged) this.parts.reporter.reportFinished(this.steps, averaged.parameters)
+    return averaged !== null
   }
 
   /**

@@ -54,7 +54,7 @@ export function describeRunOutcome(
   disagreement?: Model['disagreement'],
 ): Pick<Model, 'notes' | 'metrics' | 'disagreement'> {
   const { classification, regression, tested } =
-    computeRunResult(lastEvaluation ? [lastEvaluation] : []) ?? {}
+    computeRunResult(config, lastEvaluation ? [lastEvaluation] : []) ?? {}
   const { classNames } = resolveInputFormat(config)
   const missedClassNotes = listClassNotes(classification, config)
   // A missed class has a recall of 0. The console warns of those only for user data, because short

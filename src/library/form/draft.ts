@@ -13,6 +13,7 @@ import {
   isSettingKept,
   isText,
   joinNames,
+  lengthSettings,
   listModelsForData,
   parseChoices,
   type ResolvedSettings,
@@ -23,6 +24,7 @@ import {
   settingDefinitions,
   splitNames,
   tryResolveConfig,
+  usesCompressor,
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldByPath, runFields } from './fields.ts'
 
@@ -167,18 +169,23 @@ export function isFieldShown(path: string, draft: Draft, isSimulated: boolean): 
 }
 
 /**
- * Returns the fields that the form shows. `valueBits` has no effect in an uncompressed run, but is
- * shown because lowering it turns compression on.
+ * Returns the fields that the form shows. The compressor and `valueBits` have no effect in an
+ * uncompressed run, but are shown because choosing them turns compression on.
  */
 export const listShownFields = (draft: Draft, isSimulated: boolean): FieldSpec[] =>
   listActiveFields(
     draft,
-    findAlgorithm(resolveDraftConfig(draft).algorithm)?.compressible ? ['valueBits'] : [],
+    findAlgorithm(resolveDraftConfig(draft).algorithm)?.compressible
+      ? ['compressor.id', 'valueBits']
+      : [],
   ).filter(({ path }) => isFieldShown(path, draft, isSimulated))
 
 /** Returns what a field shows: the text that was typed, or else the value that the run gets. */
-export const getFieldValue = (draft: Draft, { path, initial }: FieldSpec): string | boolean =>
-  draft[path] ?? formatFieldValue(resolveDraft(draft).values[path] ?? initial)
+export function getFieldValue(draft: Draft, { path, initial }: FieldSpec): string | boolean {
+  const { config, values } = resolveDraft(draft)
+  if (path === 'compressor.id' && !usesCompressor(config)) return 'identity'
+  return draft[path] ?? formatFieldValue(values[path] ?? initial)
+}
 
 export const removeDraftFields = (draft: Draft, ...paths: string[]): Draft =>
   filterValues(draft, (path) => !paths.includes(path))
@@ -198,6 +205,7 @@ export function setDraftField(draft: Draft, path: string, value: string | boolea
     [path]: value,
   }
   if (path === 'recipe') return chooseRecipe(draft, value)
+  if (path === 'compressor.id') return switchCompression(nextDraft)
   if (path === 'valueBits' && draft.compressUpdates === false)
     return removeDraftFields(nextDraft, 'compressUpdates')
   if (path !== 'dataset' && path !== 'startFrom') return nextDraft
@@ -221,10 +229,19 @@ function chooseRecipe(draft: Draft, recipe: string | boolean): Draft {
     draft,
     'recipe',
     ...(recipe === 'usual' ? [] : ['startFrom']),
-    ...(setsRunLength ? ['steps', 'epochs'] : []),
+    ...(setsRunLength ? lengthSettings : []),
   )
   return {
     ...(recipe !== 'usual' && { recipe }),
     ...filterValues(otherChoices, (path) => origins[path] !== 'recipe'),
   }
+}
+
+/** In an algorithm without compression of its own, a compressor turns it on, and “none” off again. */
+function switchCompression(draft: Draft): Draft {
+  if (!findAlgorithm(resolveDraftConfig(draft).algorithm)?.compressible) return draft
+  const unswitched = removeDraftFields(draft, 'compressUpdates')
+  const needsSwitch =
+    draft['compressor.id'] !== 'identity' && !resolveDraftConfig(unswitched).compressUpdates
+  return needsSwitch ? { ...draft, compressUpdates: true } : unswitched
 }

@@ -4,6 +4,7 @@
  * is the short run. A draft holds the settings that the user has typed (draft.ts).
  */
 
+import { lengthSettings } from '../../engine/index.ts'
 import { type Draft, parseDraftChoices, removeDraftFields, resolveDraft, toDraft } from './draft.ts'
 
 export type RunLength = 'short' | 'full'
@@ -17,24 +18,24 @@ const FULL_EPOCHS = 10
 export function getEpochsByRunLength(
   draft: Draft,
 ): Partial<Record<RunLength, number>> & { fullEpochs: number } {
-  const { origins, config } = resolveDraft(removeDraftFields(draft, 'steps', 'epochs'))
+  const { origins, config } = resolveDraft(removeDraftFields(draft, ...lengthSettings))
   return origins.epochs === 'recipe'
     ? { short: config.epochs / 10, fullEpochs: config.epochs }
     : { full: FULL_EPOCHS, fullEpochs: FULL_EPOCHS }
 }
 
 export const setRunLength = (draft: Draft, length: RunLength): Draft => ({
-  ...removeDraftFields(draft, 'steps', 'epochs'),
+  ...removeDraftFields(draft, ...lengthSettings),
   ...toDraft({ epochs: getEpochsByRunLength(draft)[length] }),
 })
 
 /** Returns the length that a draft has, or null if the user has typed another one. */
 export function findRunLength(draft: Draft): RunLength | null {
   const epochsByLength = getEpochsByRunLength(draft)
-  const { steps, epochs } = parseDraftChoices(draft)
+  const { steps, epochs, megabytes } = parseDraftChoices(draft)
   return (
     (['short', 'full'] as const).find(
-      (length) => steps === undefined && epochsByLength[length] === epochs,
+      (length) => steps === undefined && !megabytes && epochsByLength[length] === epochs,
     ) ?? null
   )
 }

@@ -5,6 +5,7 @@
  */
 
 import { ASSIGNMENT_SEPARATOR, MAX_RULE_CHARACTERS } from '../../engine/index.ts'
+import type { Draft } from '../form/draft.ts'
 
 /**
  * The pattern of a number as people type it: 0,9 and 1 002 and −1e-3. A comma at the end of a line
@@ -120,3 +121,7 @@ export function labelRule(text: string, otherRules: readonly string[]): string {
     ? name
     : [name, describeRuleDifferences(text, otherRules)].filter(Boolean).join(': ')
 }
+
+/** Adds the algorithm `own-rule` to settings that have a rule, and name no algorithm. */
+export const implyOwnRule = (draft: Draft): Draft =>
+  'algorithm.rule' in draft ? { 'algorithm.id': 'own-rule', ...draft } : draft

@@ -24,6 +24,7 @@ import { locateStep } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { listShownWorkers } from '../../record/cluster-view.ts'
 import { listDepartures } from '../../record/departures.ts'
+import { lacksAveragedCurve } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { getSummaryCurve, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
 import { CommunicationFacts } from './CommunicationFacts.tsx'
@@ -86,22 +87,24 @@ export const LiveChart = memo(function LiveChart({
   )
   // A lesson's text may refer to the workers' lines, so they stay even beside earlier runs.
   const isInLesson = useLab(({ lesson }) => lesson !== null)
+  const showsLocalModels = chart.redrawsOn === 'evaluations' && lacksAveragedCurve(metrics)
   const lines = useMemo(
-    () => listCurrentLines(chart, workerLines, isInLesson ? [] : earlierLines),
-    [chart, workerLines, isInLesson, earlierLines],
+    () => listCurrentLines(chart, workerLines, isInLesson ? [] : earlierLines, showsLocalModels),
+    [chart, workerLines, isInLesson, earlierLines, showsLocalModels],
   )
   // The axis reaches to the planned end of the run, if that is known in its unit.
   const hasEndedEarly = run?.phase === 'stopped' || run?.phase === 'failed'
   const xEnd =
     !hasEndedEarly && (axis === 'steps' || axis === 'epochs') ? config?.[axis] : undefined
   // These marks show where workers left the run.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const departureMarks = useMemo(
     () =>
       (run ? listDepartures(run, metrics) : []).map(({ step, text }) => ({
         x: locateStep(metrics, axis, step),
         text,
       })),
-    [run, metrics, axis],
+    [run, metrics, axis, revision],
   )
   // A freeze is the step from which BatchNorm uses fixed statistics.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
@@ -139,16 +142,19 @@ export const LiveChart = memo(function LiveChart({
 /**
  * Lists the lines of the run on screen. Earlier runs show only their averaged model, so while any
  * is drawn, the run on screen is reduced to that line too.
+ * @param showsLocalModels keeps the mean of the local models, since the averaged one has no curve
  */
 function listCurrentLines(
   chart: Chart,
   workerLines: ChartLine[],
   earlierLines: EarlierLine[],
+  showsLocalModels: boolean,
 ): ChartLine[] {
   const lines = chart.listLines(workerLines)
   const averagedLine = lines.find(({ key }) => key === 'averaged')
   const hasEarlierCurve = earlierLines.some(({ points }) => points.length > 1)
-  return averagedLine && hasEarlierCurve ? [averagedLine] : lines
+  if (!averagedLine || !hasEarlierCurve) return lines
+  return lines.filter((line) => line === averagedLine || (showsLocalModels && line.key === 'mean'))
 }
 
 /** Returns whether the run on screen, or else the last earlier run, counts steps or rounds. */

@@ -3,7 +3,7 @@
  * traffic.
  */
 
-import { computeSpectralGap, describeTestSets } from '../../../cluster/index.ts'
+import { computeSpectralGap, describeTestSets, findTargetResult } from '../../../cluster/index.ts'
 import {
   computeMean,
   computePrivacyBudget,
@@ -17,7 +17,14 @@ import {
   sum,
   usesClientSampling,
 } from '../../../engine/index.ts'
-import { capitalize, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
+import {
+  capitalize,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatNumber,
+  formatPercent,
+} from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -80,13 +87,13 @@ interface Fact {
 }
 
 function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
-  const latestEvaluation = findLatestResult(metrics)
+  const latestEvaluation = findLatestResult(metrics, run.config)
   const facts: Fact[] = []
   const { step = 0, averagedStep = null, consensusDistance = null } = latestEvaluation ?? {}
   // The averaged model may have been evaluated last at an earlier step than the local models.
   const averagedStepSuffix =
     averagedStep !== null && averagedStep < step ? ` (${formatStep(run.config, averagedStep)})` : ''
-  const figures = computeRunFigures(metrics)
+  const figures = computeRunFigures(metrics, run.config)
   const scoreLabels = chartTexts.results[getTask(run.config)]
   const formatScore = (statistic: keyof typeof scoreLabels) =>
     formatRunScore(run.config, figures, statistic) ?? '–'
@@ -98,6 +105,7 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
       value: `${formatScore('averaged')}${averagedStepSuffix}`,
       note: testSets.averaged && `on ${testSets.averaged}`,
     })
+  facts.push(...listTargetFacts(run, metrics))
   for (const [name, value] of listSecondaryMetrics(latestEvaluation ?? {}))
     facts.push({ name, value })
   const neverPredictedClasses = resolveInputFormat(run.config).classNames.filter(
@@ -135,10 +143,14 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
       note: describePrivacyCaveats(run.config, privacyBudget.isPublic),
     })
   facts.push(
-    { name: 'Sent per worker', value: formatBytes(figures.sentBytes) },
+    {
+      name: 'Upload per worker',
+      value: formatBytes(figures.sentBytes),
+      note: run.config.megabytes > 0 ? `of a budget of ${run.config.megabytes} MB` : null,
+    },
     ...listUploadBreakdown(metrics),
     {
-      name: 'Sent by all',
+      name: 'Upload of all workers',
       value: formatBytes(sum(metrics.listWorkers().map(({ sentBytes }) => sentBytes))),
       note: 'for training, including workers that have left',
     },
@@ -155,6 +167,18 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   if (spectralGap !== null)
     facts.push({ name: capitalize(getSpectralGapLabel(run)), value: formatNumber(spectralGap) })
   return facts
+}
+
+/** Says what it took to reach the run's target accuracy, if it has one. */
+function listTargetFacts({ config, phase }: ShownRun, metrics: MetricsStore): Fact[] {
+  if (config.targetAccuracy === 0) return []
+  const events = [...metrics.evaluationEvents(), ...metrics.lastSteps()]
+  const reached = findTargetResult(config, events)?.reached
+  const name = `Target of ${formatPercent(config.targetAccuracy)}`
+  if (!reached) return [{ name, value: phase === 'finished' ? 'not reached' : 'not reached yet' }]
+  const { step, uploadPerWorker, seconds } = reached
+  const note = `after ${formatBytes(uploadPerWorker)} of upload per worker, and ${formatDuration(seconds)}`
+  return [{ name, value: formatStep(config, step), note }]
 }
 
 /** Lists the bytes that a worker has sent by kind, as one fact. */

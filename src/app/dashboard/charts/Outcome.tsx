@@ -47,7 +47,7 @@ export function Outcome() {
 
 function HeadlineAccuracy({ run: { config } }: { run: ShownRun }) {
   const { metrics } = useLiveMetrics(countEvaluations)
-  const headline = chooseHeadline(config, findLatestResult(metrics))
+  const headline = chooseHeadline(config, findLatestResult(metrics, config))
   const trainingPart = describeTrainingPart(config)
   return (
     <p className="outcome-accuracy">

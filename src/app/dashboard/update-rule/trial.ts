@@ -110,8 +110,8 @@ function getMixingMatrix(topology: TopologyName, round: number): number[][] {
 export function toRuleText(algorithm: AlgorithmConfig, gossipMomentumShare: number): string | null {
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
-  // An algorithm with hand-written equations is one that the notation cannot express.
-  if (!definition || definition.equations) return null
+  // An algorithm lists its transfers by hand if its pseudocode is no valid rule.
+  if (!definition || definition.transfers) return null
   const text = formatPseudocodeAsRule(definition, hyperparameters, gossipMomentumShare)
   // A lazily mixing algorithm uses the matrix (I + W) / 2, so each `mix(v)` becomes `(v + mix(v)) /
   // 2`.

@@ -52,7 +52,8 @@ export async function storeRunUnderWay(id: string, step: number): Promise<void> 
 function findModelsToStore({ id, phase, config }: ShownRun): ShownModels | undefined {
   if (phase !== 'finished') return undefined
   const models = findModels(id)
-  return models?.step === config.steps ? models : undefined
+  const { maxStep } = useLab.getState().metrics
+  return models?.step === (config.stopAtTarget ? maxStep : config.steps) ? models : undefined
 }
 
 /**

@@ -120,7 +120,7 @@ export async function continueAsHost(
     broadcast({ type: 'continued', notice })
     // The continued run has a new id. Its record is stored first, so that a crash at any moment
     // leaves the checkpoint with a stored run.
-    const figures = computeRunFigures(metrics)
+    const figures = computeRunFigures(metrics, run.config)
     const record: StoredRun = {
       ...run,
       id: runId,

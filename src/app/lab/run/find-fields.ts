@@ -9,10 +9,11 @@ import { matchesSearch } from '../../base/words.ts'
 
 /**
  * Whether the form shows a field outside its “Advanced” section. Of a basic setting with subfields,
- * only `id` and `rule` are basic, as in `algorithm.id`.
+ * only `id`, `rule` and `ratio` are basic, as in `algorithm.id`.
  */
 export const isBasicField = (path: string): boolean =>
-  Boolean(settingDefinitions[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
+  Boolean(settingDefinitions[path.split('.')[0]].isBasic) &&
+  /^\w+(\.id|\.rule|\.ratio)?$/.test(path)
 
 /** What people call a setting, where neither its label nor its flag has these words. */
 const searchSynonyms: Record<string, string> = {
@@ -24,12 +25,13 @@ const searchSynonyms: Record<string, string> = {
   partition: 'split shards non-iid',
   topology: 'graph network mixing matrix',
   valueBits: 'quantization',
-  'compressor.id': 'compression sparsification topk',
+  'compressor.id': 'compression sparsification topk top-k',
   'compressor.ratio': 'compression sparsity density',
   'algorithm.localSteps': 'tau communication period interval',
   workers: 'nodes peers',
   steps: 'length iterations',
   epochs: 'length',
+  megabytes: 'length bytes traffic communication',
   backend: 'gpu webgpu cpu device',
   dropRate: 'packet loss',
   augment: 'data augmentation',

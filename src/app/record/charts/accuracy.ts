@@ -21,13 +21,19 @@ export const accuracyChart: Chart = {
   marksBatchNormFreeze: true,
   canSmooth: true,
   redrawsOn: 'evaluations',
-  buildRows: (metrics, axis, smoothing) =>
-    buildResultRows(metrics, axis, smoothing, {
-      localColumn: 'accuracy',
-      averagedColumn: 'averagedAccuracy',
-      factor: 100,
-      pickWorst: (values) => Math.min(...values),
-    }),
+  buildRows: (metrics, axis, smoothing, run) =>
+    buildResultRows(
+      metrics,
+      axis,
+      smoothing,
+      {
+        localColumn: 'accuracy',
+        averagedColumn: 'averagedAccuracy',
+        factor: 100,
+        pickWorst: (values) => Math.min(...values),
+      },
+      run?.config,
+    ),
   listLines: (workerLines) => [...workerLines, ...listAggregateLines(workerLines)],
   summaryKey: 'averaged',
 }
@@ -51,12 +57,18 @@ export const personalizedAccuracyChart: Chart = {
   title: 'Personalized accuracy',
   help: 'Accuracy of each worker’s local model on test examples of its own distribution: with its mix of classes, and with its feature skew. The baseline is training alone (the algorithm “Local only”).',
   fromZero: false,
-  buildRows: (metrics, axis, smoothing) =>
-    buildResultRows(metrics, axis, smoothing, {
-      localColumn: 'personalizedAccuracy',
-      factor: 100,
-      pickWorst: (values) => Math.min(...values),
-    }),
+  buildRows: (metrics, axis, smoothing, run) =>
+    buildResultRows(
+      metrics,
+      axis,
+      smoothing,
+      {
+        localColumn: 'personalizedAccuracy',
+        factor: 100,
+        pickWorst: (values) => Math.min(...values),
+      },
+      run?.config,
+    ),
   listLines: (workerLines) =>
     accuracyChart.listLines(workerLines).filter(({ key }) => key !== 'averaged'),
   summaryKey: 'mean',
@@ -72,7 +84,7 @@ export const rSquaredChart: Chart = {
   title: scores.regression.title,
   help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its local model on its own rows; the averaged model is tested on those of all, or with differential privacy in a room only on this tab’s.',
   fromZero: false,
-  buildRows: (metrics, axis, smoothing) => {
+  buildRows: (metrics, axis, smoothing, run) => {
     const hasR2 = metrics
       .listWorkers()
       .some(
@@ -80,13 +92,19 @@ export const rSquaredChart: Chart = {
           evaluations.findLastRowWith('r2') >= 0 || evaluations.findLastRowWith('averagedR2') >= 0,
       )
     // Without an `r2` column, the accuracy column holds R².
-    if (!hasR2) return accuracyChart.buildRows(metrics, axis, smoothing)
-    return buildResultRows(metrics, axis, smoothing, {
-      localColumn: 'r2',
-      averagedColumn: 'averagedR2',
-      factor: 100,
-      pickWorst: (values) => Math.min(...values),
-    })
+    if (!hasR2) return accuracyChart.buildRows(metrics, axis, smoothing, run)
+    return buildResultRows(
+      metrics,
+      axis,
+      smoothing,
+      {
+        localColumn: 'r2',
+        averagedColumn: 'averagedR2',
+        factor: 100,
+        pickWorst: (values) => Math.min(...values),
+      },
+      run?.config,
+    )
   },
 }
 
@@ -104,14 +122,20 @@ export const testBitsChart: Chart = {
   formatTick: formatAxisValue,
   canSmooth: true,
   redrawsOn: 'evaluations',
-  buildRows: (metrics, axis, smoothing) =>
-    buildResultRows(metrics, axis, smoothing, {
-      localColumn: 'loss',
-      averagedColumn: 'averagedLoss',
-      /** This converts the loss from nats to bits per character. */
-      factor: bitsPerCharacter(1),
-      pickWorst: (values) => Math.max(...values),
-    }),
+  buildRows: (metrics, axis, smoothing, run) =>
+    buildResultRows(
+      metrics,
+      axis,
+      smoothing,
+      {
+        localColumn: 'loss',
+        averagedColumn: 'averagedLoss',
+        /** This converts the loss from nats to bits per character. */
+        factor: bitsPerCharacter(1),
+        pickWorst: (values) => Math.max(...values),
+      },
+      run?.config,
+    ),
   listLines: (workerLines) => [...workerLines, ...listAggregateLines(workerLines)],
   summaryKey: 'averaged',
 }

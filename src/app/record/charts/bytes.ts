@@ -66,7 +66,7 @@ export const communicationChart: Chart = {
   name: 'bytes',
   comparesWorkers: true,
   title: 'Communication',
-  unit: 'megabytes sent per worker',
+  unit: 'upload per worker in MB',
   help: 'What a worker has sent, as the mean over all workers. The dotted line is the same without compression. Control messages are counted when the run ends, and top the last column.',
   format: (megabytes) => formatBytes(Math.round(megabytes * MEGABYTE)),
   formatTick: formatNumber,

@@ -52,8 +52,6 @@ export interface Chart
   comparesWorkers?: true
   /**
    * Computes the chart's data, with one row for each position on the x axis.
-   * @param run absent when the rows are built for an earlier run, of which only the line
-   * `summaryKey` is kept
    */
   buildRows(
     metrics: MetricsStore,

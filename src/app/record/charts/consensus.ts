@@ -68,7 +68,7 @@ export const consensusChart: Chart = {
   summaryKey: 'distance',
   explainEmpty: ({ workers, config }, metrics) => {
     if (workers.length === 1) return 'A single worker has no one to differ from'
-    if (!findLatestResult(metrics)?.step) return null
+    if (!findLatestResult(metrics, config)?.step) return null
     const isDistanceMeasured = metrics
       .listWorkers()
       .some(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)

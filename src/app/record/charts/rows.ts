@@ -4,10 +4,15 @@
  */
 
 import { computeWilsonInterval } from '../../../cluster/index.ts'
-import { computeMean } from '../../../engine/index.ts'
+import {
+  computeMean,
+  isAttacker,
+  lacksLocalResults,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import { downsampleLine } from '../metrics/downsample.ts'
 import {
-  findLatestResult,
+  findUploadPerWorker,
   listCompleteSketchedSteps,
   listEvaluatedSteps,
 } from '../metrics/latest.ts'
@@ -65,13 +70,12 @@ interface StepValueSource {
  */
 export function locateStep(metrics: MetricsStore, axis: XAxis, step: number): number {
   if (axis === 'steps') return step
+  if (axis === 'megabytes') return findUploadPerWorker(metrics, step) / 1e6
   const means = metrics.stepMeans()
   let stepIndex = Math.min(step, means.length) - 1
   while (stepIndex >= 0 && means.count(stepIndex) === 0) stepIndex--
   if (stepIndex < 0) return 0
-  return axis === 'megabytes'
-    ? means.mean(stepIndex, 'bytes') / 1e6
-    : means.mean(stepIndex, axis === 'epochs' ? 'epoch' : 'seconds')
+  return means.mean(stepIndex, axis === 'epochs' ? 'epoch' : 'seconds')
 }
 
 /**
@@ -169,23 +173,30 @@ interface ResultSource {
 
 /**
  * Builds rows with the test result of each worker, their `mean` and `worst`, and the result of the
- * `averaged` model. Smoothed rows also contain the raw values.
+ * `averaged` model. Workers that attack have only their own lines. Smoothed rows also contain the
+ * raw values.
  */
 export function buildResultRows(
   metrics: MetricsStore,
   axis: XAxis,
   smoothing: Smoothing,
   { localColumn, averagedColumn, factor, pickWorst }: ResultSource,
+  config?: RunConfig,
 ): ChartRow[] {
   const workerKeys = metrics.listWorkers().map(({ rank }) => workerKey(rank))
-  const hasLocalResults = findLatestResult(metrics)?.hasLocalResults
+  const honestKeys = metrics
+    .listWorkers()
+    .flatMap(({ rank }) => (config && isAttacker(config, rank) ? [] : workerKey(rank)))
+  const hasLocalResults = !metrics
+    .lastEvents()
+    .some((event) => event.type === 'evaluation' && lacksLocalResults(event))
   const buildRowAt = (step: number): ChartRow => {
     const row = buildEvaluationRow(metrics, axis, localColumn, step, factor)
     const averagedResult = averagedColumn && readSharedValue(metrics, step, averagedColumn)
     // Before the first step, all workers have the same model, and their results differ only because
     // each is tested on a few examples. So all are drawn with the averaged model's result.
     if (step === 0 && averagedResult !== undefined && hasLocalResults)
-      for (const key of [...workerKeys, 'mean']) row[key] = averagedResult * factor
+      for (const key of workerKeys) row[key] = averagedResult * factor
     const testedExamples =
       averagedColumn === 'averagedAccuracy' && readSharedValue(metrics, step, 'averagedExamples')
     if (testedExamples && averagedResult !== undefined) {
@@ -193,10 +204,11 @@ export function buildResultRows(
       row[lowKey('averaged')] = low * factor
       row[highKey('averaged')] = high * factor
     }
+    const localResults = hasLocalResults ? honestKeys.flatMap((key) => row[key] ?? []) : []
     return {
       ...row,
-      mean: hasLocalResults ? row.mean : undefined,
-      worst: hasLocalResults ? pickWorst(workerKeys.flatMap((key) => row[key] ?? [])) : undefined,
+      mean: localResults.length > 0 ? computeMean(localResults) : undefined,
+      worst: localResults.length > 0 ? pickWorst(localResults) : undefined,
       averaged: averagedResult === undefined ? undefined : averagedResult * factor,
     }
   }
@@ -255,11 +267,17 @@ function buildEvaluationRow(
   const workers = metrics
     .listWorkers()
     .filter(({ evaluations }) => evaluations.findRow('step', step) >= 0)
-  const xPositions = workers.map((worker) =>
-    locateEvaluation(worker, worker.evaluations.findRow('step', step), axis),
-  )
+  const readAll = (name: EvaluationColumn) =>
+    workers.map(({ evaluations }) => evaluations.at(evaluations.findRow('step', step), name))
+  // An evaluation knows its epoch and its time even if its step has been thinned out.
+  const locators = {
+    steps: () => step,
+    epochs: () => computeMean(readAll('epoch')),
+    megabytes: () => locateStep(metrics, axis, step),
+    seconds: () => Math.max(...readAll('seconds')),
+  }
   return buildRow(
-    computeMean(xPositions),
+    locators[axis](),
     step,
     workers,
     ({ evaluations }) => evaluations.at(evaluations.findRow('step', step), column) * factor,
@@ -306,30 +324,6 @@ function buildRow(
   }
   if (values.length > 0) row.mean = computeMean(values)
   return row
-}
-
-function locateEvaluation(
-  { evaluations }: WorkerMetrics,
-  evaluationIndex: number,
-  axis: XAxis,
-): number {
-  switch (axis) {
-    case 'steps':
-      return evaluations.at(evaluationIndex, 'step')
-    case 'epochs':
-      return evaluations.at(evaluationIndex, 'epoch')
-    case 'megabytes':
-      return (
-        (evaluations.at(evaluationIndex, 'payloadBytes') +
-          evaluations.at(evaluationIndex, 'framingBytes')) /
-        1e6
-      )
-    case 'seconds':
-      return evaluations.at(evaluationIndex, 'seconds')
-    default:
-      axis satisfies never
-      return Number.NaN
-  }
 }
 
 /**

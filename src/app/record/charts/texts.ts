@@ -47,7 +47,7 @@ export const chartTexts = {
   xAxisUnits: {
     steps: 'steps',
     epochs: 'epochs',
-    megabytes: 'MB sent per worker',
+    megabytes: 'MB uploaded per worker',
     seconds: 'seconds',
   } satisfies Record<XAxis, string>,
   smoothing: {

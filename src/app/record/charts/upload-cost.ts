@@ -12,8 +12,8 @@ const createUploadCostChart = (
   comparesWorkers: true,
   logX: true,
   // A single worker sends nothing, so there is nothing to plot.
-  buildRows: (metrics, axis, smoothing) =>
-    metrics.workers.size > 1 ? resultChart.buildRows(metrics, axis, smoothing) : [],
+  buildRows: (metrics, axis, smoothing, run) =>
+    metrics.workers.size > 1 ? resultChart.buildRows(metrics, axis, smoothing, run) : [],
   listLines: (workers) => (workers.length > 1 ? listAggregateLines(workers) : workers),
   fixedAxis: 'megabytes',
   summaryKey: undefined,
@@ -27,18 +27,18 @@ const createUploadCostChart = (
 export const accuracyByUploadChart = createUploadCostChart(accuracyChart, {
   name: 'price',
   title: 'Accuracy against MB',
-  help: 'What accuracy costs: accuracy against the megabytes that each worker has sent, on a logarithmic axis.',
+  help: 'What accuracy costs: accuracy against the upload per worker in megabytes, on a logarithmic axis.',
   listReferences: listLeaderboardPoints,
 })
 
 export const bitsByUploadChart = createUploadCostChart(testBitsChart, {
   name: 'priceInBits',
   title: 'Bits against MB',
-  help: 'What better predictions cost: bits for each character against the megabytes that each worker has sent.',
+  help: 'What better predictions cost: bits for each character against the upload per worker in megabytes.',
 })
 
 export const rSquaredByUploadChart = createUploadCostChart(rSquaredChart, {
   name: 'price',
   title: 'R² against MB',
-  help: 'What better predictions cost: R² against the megabytes that each worker has sent.',
+  help: 'What better predictions cost: R² against the upload per worker in megabytes.',
 })

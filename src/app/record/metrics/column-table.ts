@@ -76,16 +76,21 @@ export class ColumnTable<Name extends string> {
    * Returns the index of the row that has `value` in an ascending column, or -1 if there is none.
    */
   findRow(name: Name, value: number): number {
+    const row = this.countRowsUpTo(name, value) - 1
+    return row >= 0 && this.columns[name][row] === value ? row : -1
+  }
+
+  /** Counts the rows in which an ascending column has at most this value. */
+  countRowsUpTo(name: Name, value: number): number {
     const column = this.columns[name]
     let low = 0
-    let high = this.length - 1
-    while (low <= high) {
+    let high = this.length
+    while (low < high) {
       const middle = (low + high) >> 1
-      if (column[middle] === value) return middle
-      if (column[middle] < value) low = middle + 1
-      else high = middle - 1
+      if (column[middle] <= value) low = middle + 1
+      else high = middle
     }
-    return -1
+    return low
   }
 
   /** Removes all rows except those with these indices, which must be ascending. */

@@ -5,20 +5,21 @@
 
 import {
   computeRunResult,
+  computeUploadPerWorker,
   listSketchedSteps,
   type RunResult,
   type SketchedStep,
 } from '../../../cluster/index.ts'
-import { computeMean, sum } from '../../../engine/index.ts'
+import { type RunConfig, sum } from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
 export interface LatestResult extends RunResult {
-  /** the training upload per worker up to that evaluation */
+  /** the upload per worker up to that evaluation */
   sentBytes: number
 }
 
 /** Returns the result of the latest evaluation, or null before the first one. */
-export function findLatestResult(metrics: MetricsStore): LatestResult | null {
+export function findLatestResult(metrics: MetricsStore, config: RunConfig): LatestResult | null {
   const evaluatedWorkers = metrics.listWorkers().filter(({ evaluations }) => evaluations.length > 0)
   const lastEvaluations = evaluatedWorkers.map((worker) =>
     worker.evaluationEventAt(worker.evaluations.length - 1),
@@ -29,31 +30,29 @@ export function findLatestResult(metrics: MetricsStore): LatestResult | null {
   )
   const averagedModelRowIndex = leadingWorker?.evaluations.findLastRowWith('averagedAccuracy') ?? -1
   const result = computeRunResult(
+    config,
     lastEvaluations,
     averagedModelRowIndex < 0 ? undefined : leadingWorker?.evaluationEventAt(averagedModelRowIndex),
   )
-  return result && { ...result, sentBytes: computeUploadPerWorker(metrics, step) }
+  return result && { ...result, sentBytes: findUploadPerWorker(metrics, step) }
 }
+
+/** Returns the upload per worker (cluster/results/traffic.ts) up to a step. */
+export const findUploadPerWorker = (metrics: MetricsStore, lastStep?: number): number =>
+  computeUploadPerWorker(
+    metrics.listWorkers().flatMap((worker) => worker.listReportsUntil(lastStep)),
+    lastStep,
+  )
 
 /**
- * Returns the bytes that a worker has sent for training up to a step, as the mean over all workers
- * that have taken part. One that has left counts with what it had sent by then.
+ * Whether most evaluations have left out the averaged model, to save traffic. The mean of the local
+ * models then stands for the run.
  */
-export function computeUploadPerWorker(
-  metrics: MetricsStore,
-  lastStep = Number.POSITIVE_INFINITY,
-): number {
-  const uploads = metrics.listWorkers().map(({ steps, evaluations }) =>
-    // A page that has joined late, or has thinned a long run, may have only the evaluation.
-    Math.max(readUploadUntil(steps, lastStep), readUploadUntil(evaluations, lastStep)),
-  )
-  return uploads.length > 0 ? computeMean(uploads) : 0
-}
-
-function readUploadUntil(table: WorkerMetrics['steps' | 'evaluations'], lastStep: number): number {
-  let row = table.length - 1
-  while (row >= 0 && table.at(row, 'step') > lastStep) row--
-  return row < 0 ? 0 : table.at(row, 'payloadBytes') + table.at(row, 'framingBytes')
+export function lacksAveragedCurve(metrics: MetricsStore): boolean {
+  const accuracies = metrics
+    .listWorkers()
+    .flatMap(({ evaluations }) => [...evaluations.column('averagedAccuracy')])
+  return accuracies.filter(Number.isNaN).length > accuracies.length / 2
 }
 
 /**

@@ -4,7 +4,7 @@
  * bound memory, a long run is "thinned": most of its old steps are dropped.
  */
 
-import type { SketchEvent } from '../../../cluster/index.ts'
+import { countUpload, type SketchEvent } from '../../../cluster/index.ts'
 import {
   type EvaluationEvent,
   evaluationEvent,
@@ -104,12 +104,22 @@ export class WorkerMetrics {
     return this.steps.length === 0 ? 0 : this.steps.last('step')
   }
 
-  /**
-   * The bytes that the worker has sent for training so far: vectors (payload) and their headers
-   * (framing).
-   */
+  /** The worker's upload so far. */
   get sentBytes(): number {
-    return this.getSentBytes('payloadBytes') + this.getSentBytes('framingBytes')
+    return Math.max(0, ...this.listReportsUntil().map(countUpload))
+  }
+
+  /**
+   * Returns its last step and its last evaluation up to a step, or else its first ones. A page that
+   * has joined late, or has thinned a long run, may have only the evaluation.
+   */
+  listReportsUntil(lastStep = Number.POSITIVE_INFINITY): (StepEvent | EvaluationEvent)[] {
+    const findRow = (table: WorkerMetrics['steps' | 'evaluations']) =>
+      Math.max(0, table.countRowsUpTo('step', lastStep) - 1)
+    return [
+      ...(this.steps.length > 0 ? [this.stepEventAt(findRow(this.steps))] : []),
+      ...(this.evaluations.length > 0 ? [this.evaluationEventAt(findRow(this.evaluations))] : []),
+    ]
   }
 
   /** Returns the bytes sent so far of one kind of vector, or of all payload or framing. */
@@ -345,6 +355,11 @@ export class MetricsStore {
     )
   }
 
+  /** The last step of each worker. */
+  lastSteps(): StepEvent[] {
+    return this.lastEvents().filter((event) => event.type === 'step')
+  }
+
   /** Returns all events, sorted by step and then by rank, as exports need them. */
   sortedEvents(): MetricEvent[] {
     return sortEvents(this.events())
@@ -533,7 +548,7 @@ function restoreNulls<Numbers>(row: Record<keyof Numbers, number>): Numbers {
 
 const isValidStep = (step: number) => Number.isInteger(step) && step >= 0 && step <= MAX_STEP_NUMBER
 
-const summedColumns = ['count', 'loss', 'epoch', 'bytes', 'seconds'] as const
+const summedColumns = ['count', 'loss', 'epoch', 'seconds'] as const
 type SummedColumn = (typeof summedColumns)[number]
 
 /** Means over the workers for each step, from running sums. */
@@ -547,16 +562,10 @@ export class StepMeans {
   /** Adds a row of a worker's steps. */
   add(steps: ColumnTable<StepColumn>, sourceRow: number): void {
     const row = steps.at(sourceRow, 'step') - 1
-    while (this.sums.length <= row)
-      this.sums.push({ count: 0, loss: 0, epoch: 0, bytes: 0, seconds: 0 })
+    while (this.sums.length <= row) this.sums.push({ count: 0, loss: 0, epoch: 0, seconds: 0 })
     this.sums.increase(row, 'count', 1)
     this.sums.increase(row, 'loss', steps.at(sourceRow, 'loss'))
     this.sums.increase(row, 'epoch', steps.at(sourceRow, 'epoch'))
-    this.sums.increase(
-      row,
-      'bytes',
-      steps.at(sourceRow, 'payloadBytes') + steps.at(sourceRow, 'framingBytes'),
-    )
     this.sums.increase(row, 'seconds', steps.at(sourceRow, 'seconds'))
   }
 

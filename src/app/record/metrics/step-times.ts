@@ -142,9 +142,12 @@ export function listWaitingTimes(metrics: MetricsStore): WaitingTimes[] {
 /**
  * Returns how many milliseconds a worker has waited since the start, keyed by the rank of the
  * worker that it waited for. Each step reports the running total for only one of these ranks, so
- * the last report for each rank counts.
+ * the last report for each rank counts. A worker that has finished reports all totals, as they
+ * stand in the run's summary.
  */
-export function readWaitedMsByRank({ steps }: WorkerMetrics): Map<number, number> {
+export function readWaitedMsByRank({ steps, finished }: WorkerMetrics): Map<number, number> {
+  if (finished?.waitedFor.length)
+    return new Map(finished.waitedFor.map(({ rank, ms }) => [rank, ms]))
   const waitedMsByRank = new Map<number, number>()
   for (let row = 0; row < steps.length; row++) {
     const awaitedRank = steps.at(row, 'waitedFor')

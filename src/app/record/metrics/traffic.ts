@@ -6,12 +6,15 @@
  * hold, the functions return null.
  */
 
-import { createMixingSchedule } from '../../../cluster/index.ts'
+import { createMixingSchedule, listRosterChanges } from '../../../cluster/index.ts'
 import {
+  type AlgorithmDefinition,
+  findAlgorithm,
   findExchangeGraph,
   findPartnerKind,
   hasSecureAggregation,
   isTimeVarying,
+  listTransfers,
   payloadKinds,
   type RunConfig,
   stepsPerRound,
@@ -29,6 +32,9 @@ export interface TrafficContext {
   /** length of the vectors that are exchanged; null while it is unknown */
   parameters: number | null
 }
+
+/** The workers that train at some time. Their ranks here count only these, from 0. */
+type Roster = Pick<TrafficContext, 'config' | 'workerCount'>
 
 /**
  * The kinds of vectors that count. BatchNorm statistics (`state`) are left out, because they are
@@ -50,20 +56,57 @@ export function countLinkBytes(run: TrafficContext, metrics: MetricsStore): numb
   const linkBytes = Array.from({ length: workerCount }, () =>
     new Array<number>(workerCount).fill(0),
   )
+  const rosters = listRosters(config, metrics)
   for (const { rank, steps } of metrics.listWorkers()) {
     let bytesBefore = 0
-    // If the receivers are the same in all rounds, the last running total is enough.
-    const firstRow = hasVaryingReceivers(config) ? 0 : Math.max(0, steps.length - 1)
-    for (let row = firstRow; row < steps.length; row++) {
-      const bytes = sum(vectorKinds.map((kind) => steps.at(row, kind)))
-      if (bytes === bytesBefore) continue
-      const receivers = listReceivers(run, rank, steps.at(row, 'step'))
-      for (const receiver of receivers)
-        linkBytes[rank][receiver] += (bytes - bytesBefore) / receivers.length
-      bytesBefore = bytes
+    for (const { ranks, afterStep, lastStep } of rosters) {
+      if (!ranks.includes(rank)) continue
+      const roster = { config, workerCount: ranks.length }
+      const [firstRow, endRow] = [afterStep, lastStep].map((step) =>
+        steps.countRowsUpTo('step', step),
+      )
+      // If the receivers are the same in all rounds, the last running total is enough.
+      for (
+        let row = hasVaryingReceivers(config) ? firstRow : Math.max(firstRow, endRow - 1);
+        row < endRow;
+        row++
+      ) {
+        const bytes = sum(vectorKinds.map((kind) => steps.at(row, kind)))
+        if (bytes === bytesBefore) continue
+        const receivers = listReceivers(roster, ranks.indexOf(rank), steps.at(row, 'step'))
+        for (const receiver of receivers)
+          linkBytes[rank][ranks[receiver]] += (bytes - bytesBefore) / receivers.length
+        bytesBefore = bytes
+      }
     }
   }
   return linkBytes
+}
+
+/**
+ * Lists who trained together between two changes of the workers. A change says only how many they
+ * were, so these are the workers that reported the most steps in that time.
+ */
+function listRosters(config: RunConfig, metrics: MetricsStore) {
+  const changes = listRosterChanges(metrics.notes)
+  const first = { afterStep: 0, ranks: [...new Array(config.workers).keys()] }
+  const later = changes.map(({ step: afterStep, members }, i) => {
+    const lastStep = changes[i + 1]?.step ?? Number.POSITIVE_INFINITY
+    const countSteps = ({ steps }: WorkerMetrics) =>
+      steps.countRowsUpTo('step', lastStep) - steps.countRowsUpTo('step', afterStep)
+    const busiest = metrics.listWorkers().sort((a, b) => countSteps(b) - countSteps(a))
+    return {
+      afterStep,
+      ranks: busiest
+        .slice(0, members)
+        .map(({ rank }) => rank)
+        .sort((a, b) => a - b),
+    }
+  })
+  return [first, ...later].map((roster, i) => ({
+    ...roster,
+    lastStep: changes[i]?.step ?? Number.POSITIVE_INFINITY,
+  }))
 }
 
 export const sendsLessThanFloat32 = (config: RunConfig): boolean =>
@@ -78,7 +121,7 @@ export function countUncompressedBytes(
   metrics: MetricsStore,
 ): Map<number, Float64Array> | null {
   const { config, parameters } = run
-  if (parameters === null || !areReceiversKnown(run, metrics)) return null
+  if (parameters === null || metrics.workersChanged || !areReceiversKnown(run, metrics)) return null
   // An update rule that the user has typed may send any number of messages of one kind.
   if (config.algorithm.id === 'own-rule') return null
   // With partial participation, how much each worker forwards depends on who takes part in a round.
@@ -136,8 +179,13 @@ function areReceiversKnown(
   { config, workerCount }: TrafficContext,
   metrics: MetricsStore,
 ): boolean {
-  if (metrics.workersChanged || usesClientSampling(config) || hasSecureAggregation(config))
-    return false
+  if (usesClientSampling(config) || hasSecureAggregation(config)) return false
+  // A typed rule may send some vectors to its neighbors, and others to everybody.
+  const transfers = listTransfers(
+    findAlgorithm(config.algorithm) as AlgorithmDefinition,
+    config.algorithm,
+  )
+  if (new Set(transfers.map(({ method }) => method)).size > 1) return false
   const workers = metrics.listWorkers()
   if (workers.some(({ rank }) => rank >= workerCount)) return false
   const hasAllSteps = workers.every(({ steps, step }) => steps.length === step)
@@ -159,7 +207,7 @@ function hasIndirectMessages({ config, workerCount }: TrafficContext): boolean {
 }
 
 /** Returns the ranks to which a worker sends in this step. Steps are counted from 1. */
-function listReceivers(run: TrafficContext, rank: number, step: number): number[] {
+function listReceivers(run: Roster, rank: number, step: number): number[] {
   const { config, workerCount } = run
   if (isGossip(config)) {
     const round = Math.floor((step - 1) / stepsPerRound(config))
@@ -174,20 +222,22 @@ function listReceivers(run: TrafficContext, rank: number, step: number): number[
 }
 
 /**
- * Caches the receivers as `[round][sender]`. Building the mixing matrix of every round for each
+ * Caches the receivers by the number of workers and the round. Building the mixing matrix of every round for each
  * redraw would be too slow.
  */
-const receiversCache = new WeakMap<RunConfig, number[][][]>()
+const receiversCache = new WeakMap<RunConfig, Map<string, number[][]>>()
 
-function listGossipReceivers({ config, workerCount }: TrafficContext, round: number): number[][] {
-  const receiversByRound = receiversCache.get(config) ?? []
-  receiversCache.set(config, receiversByRound)
-  if (receiversByRound[round]?.length !== workerCount) {
-    const matrix = createMixingSchedule(config)(workerCount, round)
-    const ranks = [...matrix.keys()]
-    receiversByRound[round] = ranks.map((sender) =>
-      ranks.filter((receiver) => receiver !== sender && matrix[receiver][sender] !== 0),
-    )
-  }
-  return receiversByRound[round]
+function listGossipReceivers({ config, workerCount }: Roster, round: number): number[][] {
+  const cache = receiversCache.get(config) ?? new Map<string, number[][]>()
+  receiversCache.set(config, cache)
+  const key = `${workerCount} ${round}`
+  const cached = cache.get(key)
+  if (cached) return cached
+  const matrix = createMixingSchedule(config)(workerCount, round)
+  const ranks = [...matrix.keys()]
+  const receivers = ranks.map((sender) =>
+    ranks.filter((receiver) => receiver !== sender && matrix[receiver][sender] !== 0),
+  )
+  cache.set(key, receivers)
+  return receivers
 }

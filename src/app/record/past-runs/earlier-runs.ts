@@ -11,6 +11,7 @@ import type { CurvePoint } from '../charts/drawing/props.ts'
 import { listCharts } from '../charts/index.ts'
 import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
+import { lacksAveragedCurve } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../metrics/smoothing.ts'
 import { nameRuns } from './difference.ts'
@@ -57,6 +58,8 @@ export interface EarlierRun {
   isPinned: boolean
   /** whether a worker came or left during the run */
   workersChanged: boolean
+  /** Whether its test results are the mean of its local models, for lack of the averaged model's. */
+  showsLocalModels: boolean
   /** by the name of the chart */
   curves: ReadonlyMap<string, SummaryPoint[]>
 }
@@ -115,18 +118,21 @@ const createEarlierRun = (
   lineStyle,
   isPinned,
   workersChanged: metrics.workersChanged,
+  showsLocalModels: lacksAveragedCurve(metrics),
   curves: buildSummaryCurves(metrics, config),
 })
 
 function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
   const isCrossDevice = usesClientSampling(config)
+  const run = { config, workerCount: config.workers, parameters: null }
   const mayBePersonalized = !isCrossDevice
   const curves = listCharts(getTask(config), isCrossDevice, mayBePersonalized).flatMap(
-    ({ name, buildRows, summaryKey }): [string, SummaryPoint[]][] => {
-      if (summaryKey === undefined) return []
-      const rowsByAxis = mapKeysTo(xAxes, (axis) => buildRows(metrics, axis, 'off'))
+    ({ name, buildRows, summaryKey: usualKey }): [string, SummaryPoint[]][] => {
+      if (usualKey === undefined) return []
+      const summaryKey = usualKey === 'averaged' && lacksAveragedCurve(metrics) ? 'mean' : usualKey
+      const rowsByAxis = mapKeysTo(xAxes, (axis) => buildRows(metrics, axis, 'off', run))
       const rowsBySmoothing = mapKeysTo(smoothings, (smoothing) =>
-        buildRows(metrics, 'steps', smoothing),
+        buildRows(metrics, 'steps', smoothing, run),
       )
       // The same points are drawn for every axis and smoothing, so their indices match.
       const points = rowsBySmoothing.off.flatMap((row, i) => {
@@ -183,11 +189,11 @@ export function nameComparedRuns(
     })),
   )
   return {
-    earlier: drawnRuns.map(({ id, lineStyle, curves }, i) => ({
+    earlier: drawnRuns.map(({ id, lineStyle, curves, showsLocalModels }, i) => ({
       id,
       lineStyle,
       curves,
-      name: names[i],
+      name: showsLocalModels ? `${names[i]} (mean of local models)` : names[i],
     })),
     currentName: names[drawnRuns.length],
   }

@@ -42,7 +42,7 @@ export function putRun(
     // when it resumes from a checkpoint.
     if (storedRun && !run.simulated && mayLackEvents(ownMetrics, storedRun)) {
       metrics = ownMetrics.mergeEarlierEvents(await loadEvents(archive, run.id))
-      record.figures = computeRunFigures(metrics)
+      record.figures = computeRunFigures(metrics, record.config)
     }
     // More events may arrive while these are packed.
     const lastSteps = listLastSteps(metrics)

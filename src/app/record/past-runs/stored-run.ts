@@ -18,7 +18,6 @@ import {
 import {
   type AlgorithmConfig,
   type BackendChoice,
-  computeMean,
   computePrivacyBudget,
   DIVERGED_MESSAGE,
   describePrivacyCaveats,
@@ -35,7 +34,7 @@ import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
 import { getShortOptionLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
-import { computeUploadPerWorker, findLatestResult } from '../metrics/latest.ts'
+import { findLatestResult, findUploadPerWorker } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 
 /** How a run ended. */
@@ -146,8 +145,8 @@ export function getAlgorithmTitle(algorithm: string | AlgorithmConfig): string {
   return readRuleName(rule).trim() || (findAlgorithm(id)?.title ?? id)
 }
 
-export function computeRunFigures(metrics: MetricsStore): RunFigures {
-  const result = findLatestResult(metrics)
+export function computeRunFigures(metrics: MetricsStore, config: RunConfig): RunFigures {
+  const result = findLatestResult(metrics, config)
   const serverBytes = countServerBytes(
     metrics.listWorkers().flatMap(({ finished }) => finished ?? []),
   )
@@ -157,7 +156,7 @@ export function computeRunFigures(metrics: MetricsStore): RunFigures {
     accuracy: result?.accuracy ?? null,
     loss: result?.loss ?? null,
     ...(result?.regression && { regression: result.regression }),
-    sentBytes: computeUploadPerWorker(metrics),
+    sentBytes: findUploadPerWorker(metrics),
     ...(metrics.workersChanged && { workersChanged: true }),
     ...(serverBytes && { serverBytes }),
   }
@@ -168,9 +167,9 @@ export function computeRunFigures(metrics: MetricsStore): RunFigures {
  * the clients would have sent.
  */
 export function listAveragedEvaluations(metrics: MetricsStore, config: RunConfig): Evaluation[] {
-  const curve = buildAveragedCurve(metrics.evaluationEvents(), computeMean)
+  const curve = buildAveragedCurve(metrics.evaluationEvents(), metrics.lastSteps())
   return usesClientSampling(config)
-    ? withClientBytes(curve, computeRunFigures(metrics).serverBytes ?? 0, config.steps)
+    ? withClientBytes(curve, computeRunFigures(metrics, config).serverBytes ?? 0, config.steps)
     : curve
 }
 
@@ -211,7 +210,7 @@ export function toStoredRun(
     backends: workers.map((worker) => (simulation ? simulation.backend : findBackend(worker))),
     shards,
     parameters,
-    figures: computeRunFigures(metrics),
+    figures: computeRunFigures(metrics, config),
   }
 }
 
@@ -249,7 +248,7 @@ export function toImportedRun(
     backends: workers.map(() => null),
     shards: facts?.shards ?? null,
     parameters: facts?.parameters ?? finishedWorkers[0]?.finished?.parameters ?? null,
-    figures: computeRunFigures(metrics),
+    figures: computeRunFigures(metrics, config),
   }
 }
 

@@ -37,22 +37,24 @@ function chooseConsensusStepSize({ consensusStepSize, compressor }: GossipSettin
     : 1
 }
 
+/**
+ * If all workers take nearly the same steps, one bit for each change of the model is enough beside
+ * a quantized tracker.
+ */
+export const gossipsModelSigns = (
+  { hasCloseModels }: AlgorithmDefinition,
+  { compressor, valueBits = 32 }: GossipSettings,
+): boolean => Boolean(hasCloseModels) && compressor.id === 'identity' && valueBits <= 4
+
 export function withCompressedGossip(
   algorithm: Algorithm,
   definition: AlgorithmDefinition,
   parts: AlgorithmParts,
   run: GossipSettings,
 ): Algorithm {
-  const { valueBits = 32 } = run
   const gamma = chooseConsensusStepSize(run)
   const sendsOneMessage = !parts.isGraphChanging
-  // If all workers take nearly the same steps, one bit for each change of the model is enough
-  // beside a quantized tracker.
-  const sendsSigns =
-    sendsOneMessage &&
-    definition.hasCloseModels &&
-    run.compressor.id === 'identity' &&
-    valueBits <= 4
+  const sendsSigns = sendsOneMessage && gossipsModelSigns(definition, run)
   const createVectorGossip = (kind: VectorKind): VectorGossip => {
     if (kind === 'tracker' && !parts.isGraphChanging) return createErrorFeedbackGossip(parts, gamma)
     return createCopiesGossip(parts, gamma, kind, kind === 'model' ? algorithm.model : undefined)

@@ -7,6 +7,7 @@
 
 import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
+import { createLocalStep, createMuonConfig } from '../../optimizers/index.ts'
 import { beginsAsModel, evaluateFactor, MODEL_SLOT, type StepScalars } from '../../rules/analyze.ts'
 import type { Operation, Program, Source } from '../../rules/schedule.ts'
 import type {
@@ -15,30 +16,39 @@ import type {
   ExchangedVectors,
   RosterChangeContext,
   StepContext,
+  Transfer,
 } from '../types.ts'
 
 /**
- * Traffic is counted by kind of vector. A rule's vectors other than the model take these kinds in
- * order, whatever they hold.
+ * Traffic is counted by kind of vector. A rule's vectors other than the model and a gradient
+ * tracker take these kinds in order, whatever they hold.
  */
-const EXTRA_KINDS = ['momentum', 'tracker', 'gradient', 'residual'] as const
+const EXTRA_KINDS = ['momentum', 'gradient', 'residual', 'tracker'] as const
 
 type Exchange = Extract<Operation, { kind: 'exchange' }>
 
 /** Returns the index of each dense vector of an exchange, with the kind as which it is sent. */
-export function assignKinds({ vectors, model }: Exchange): { kind: VectorKind; index: number }[] {
+export function assignKinds({
+  vectors,
+  model,
+  tracker,
+}: Exchange): { kind: VectorKind; index: number }[] {
   const extras = vectors
-    .filter((index) => index !== model)
+    .filter((index) => index !== model && index !== tracker)
     .map((index, i) => ({ kind: EXTRA_KINDS[i], index }))
-  return model === null ? extras : [...extras, { kind: 'model', index: model }]
+  return [
+    ...(model === null ? [] : [{ kind: 'model' as const, index: model }]),
+    ...(tracker === null ? [] : [{ kind: 'tracker' as const, index: tracker }]),
+    ...extras,
+  ]
 }
 
 /** Creates one worker's algorithm from a compiled rule. */
-export function createRuleAlgorithm(
-  program: Program,
-  { model, memory, compressor }: AlgorithmParts,
-): Algorithm {
-  const { slots, stepsPerRound } = program
+export function createRuleAlgorithm(program: Program, parts: AlgorithmParts): Algorithm {
+  const { model, memory, compressor } = parts
+  const { slots, stepsPerRound, muonBeta } = program
+  const takeMuonStep =
+    muonBeta === null ? null : createLocalStep({ ...parts, optimizer: createMuonConfig(muonBeta) })
   /**
    * The memory keeps the model under the name `model`, so a rule's vector of that name needs
    * another.
@@ -95,6 +105,9 @@ export function createRuleAlgorithm(
           context.step,
         )
         return gradient
+      case 'optimize':
+        await takeMuonStep?.(vectors[operation.model], vectors[operation.direction], context)
+        return gradient
       case 'exchange': {
         const { method, vectors: sentIndices, messages: transfers } = operation
         const exchanged: ExchangedVectors = Object.fromEntries(
@@ -132,6 +145,7 @@ export function createRuleAlgorithm(
         etaBefore: before ?? eta,
         etaMean: rates.value.sum / rates.value.steps,
         size: context.size,
+        t: context.step + 1,
       }
       let gradient: Vector | null = null
       for (const operation of program.step)
@@ -149,6 +163,7 @@ export function createRuleAlgorithm(
         if (beginsAsModel(slot)) vectors[index].set(model)
         else vectors[index].zero()
       })
+      takeMuonStep?.restart()
       rates.value = { before: null, sum: 0, steps: 0 }
     },
   }
@@ -164,37 +179,21 @@ export const listExchanges = ({ step, round }: Program): Exchange[] =>
 export const needsCommonModel = (program: Program): boolean => {
   const exchanges = listExchanges(program)
   return (
-    exchanges.some(({ method }) => method === 'average') &&
-    exchanges.every(({ model }) => model === null)
+    exchanges.length > 0 &&
+    exchanges.every(({ method, model }) => method === 'average' && model === null)
   )
 }
 
-/**
- * Counts the vectors and compressed messages that are sent in each step, and at the end of each
- * round.
- */
-export function countSent(program: Program): {
-  method: 'mix' | 'average' | null
-  step: SentCounts
-  round: SentCounts
-} {
-  const countInOperations = (operations: readonly Operation[]): SentCounts => {
-    const exchanges = operations.filter((operation) => operation.kind === 'exchange')
-    const total = (countIn: (exchange: (typeof exchanges)[number]) => number) =>
-      exchanges.reduce((sum, exchange) => sum + countIn(exchange), 0)
-    return {
-      vectors: total(({ vectors }) => vectors.length),
-      messages: total(({ messages }) => messages.length),
-    }
-  }
-  return {
-    method: listExchanges(program)[0]?.method ?? null,
-    step: countInOperations(program.step),
-    round: countInOperations(program.round),
-  }
-}
-
-export interface SentCounts {
-  vectors: number
-  messages: number
+/** Lists what a worker sends in each step, and at the end of each round. */
+export function listProgramTransfers({ step, round, stepsPerRound }: Program): Transfer[] {
+  const listIn = (operations: readonly Operation[], period: number) =>
+    operations
+      .filter((operation) => operation.kind === 'exchange')
+      .map((exchange) => ({
+        method: exchange.method,
+        period,
+        vectors: assignKinds(exchange).map(({ kind }) => kind),
+        messages: exchange.messages.length,
+      }))
+  return [...listIn(step, 1), ...listIn(round, stepsPerRound)]
 }

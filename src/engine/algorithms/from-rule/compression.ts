@@ -15,7 +15,10 @@ const MODEL_INDEX = 0
 export function findCompressible(
   program: Program,
 ): Pick<AlgorithmDefinition, 'compressible' | 'whyNoCompression'> {
-  const exchanges = listExchanges(program)
+  const allExchanges = listExchanges(program)
+  // In a rule that gossips, global averages are rare, and stay exact.
+  const mixes = allExchanges.filter(({ method }) => method === 'mix')
+  const exchanges = mixes.length > 0 ? mixes : allExchanges
   if (exchanges.length === 0) return {}
   if ([...program.step, ...program.round].some(({ kind }) => kind === 'compress'))
     return { whyNoCompression: 'calls compress() itself' }
@@ -26,7 +29,7 @@ export function findCompressible(
     return { whyNoCompression: 'exchanges its model, or its other vectors, in more than one place' }
   // The server of a compressed downlink keeps its residual of the model under this kind.
   if (kinds.includes('residual'))
-    return { whyNoCompression: 'sends more than three vectors besides its model' }
+    return { whyNoCompression: 'sends more than two vectors besides its model and a tracker' }
   // A model is averaged by sending its difference from the last model that all workers shared.
   if (exchanges[0].method === 'average' && kinds.includes('model') && !sharesModels(program))
     return { whyNoCompression: 'leaves workers with different models after a step that averages' }
@@ -55,6 +58,8 @@ function sharesModels({ step, round, stepsPerRound, vectorCount }: Program): boo
 function trackLocalVectors(operation: Operation, localVectors: Set<number>): void {
   if (operation.kind === 'exchange')
     for (const index of operation.vectors) localVectors.delete(index)
+  if (operation.kind === 'optimize' && localVectors.has(operation.direction))
+    localVectors.add(operation.model)
   if (operation.kind !== 'combine') return
   const isLocal = (source: Source) => source.storage !== 'vector' || localVectors.has(source.index)
   if (operation.terms.some(({ operand }) => isLocal(operand))) localVectors.add(operation.into)

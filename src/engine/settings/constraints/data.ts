@@ -18,7 +18,7 @@ import { MAX_CLASSES } from '../../text/class-names.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { datasetsWithOwners } from '../fields/data.ts'
-import { countRunSteps } from '../fields/training.ts'
+import { countRunSteps } from '../run-length.ts'
 import {
   type CheckedRun,
   type Constraint,

@@ -17,7 +17,6 @@ import {
   type SettingNote,
 } from '../errors.ts'
 import { settingNameByPath } from '../fields/index.ts'
-import { countRunSteps } from '../fields/training.ts'
 import type { MergedSettings } from '../layers.ts'
 import { explainOldName } from '../old-names.ts'
 import {
@@ -29,6 +28,7 @@ import {
   toSettingPath,
 } from '../paths.ts'
 import { recipeNames } from '../recipes/named.ts'
+import { countRunSteps } from '../run-length.ts'
 import type { ResolveContext } from '../types.ts'
 import { communicationConstraints } from './communication.ts'
 import type { CheckedRun, Constraint, ConstraintAction } from './constraint.ts'
@@ -39,6 +39,7 @@ import {
   listHyperparameters,
   pathsBySettingName,
 } from './field-lookup.ts'
+import { lengthConstraints } from './length.ts'
 import { protectionConstraints } from './protection.ts'
 import { trainingConstraints } from './training.ts'
 
@@ -49,6 +50,7 @@ import { trainingConstraints } from './training.ts'
 const constraints: readonly Constraint[] = [
   ...dataConstraints,
   ...trainingConstraints,
+  ...lengthConstraints,
   ...communicationConstraints,
   ...protectionConstraints,
 ]

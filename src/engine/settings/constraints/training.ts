@@ -6,7 +6,7 @@
  */
 
 import { getEffectiveOptimizer, stepsPerRound } from '../../algorithms/index.ts'
-import { LabError } from '../../base/errors.ts'
+import { catchLabError } from '../../base/errors.ts'
 import { findUserData, modalities } from '../../modalities/index.ts'
 import { isPretrained } from '../../models/dinov2.ts'
 import { selectTensorNames } from '../../models/groups.ts'
@@ -24,7 +24,7 @@ import {
   canStartFromCifarWeights,
   getModelBuildOptions,
 } from '../fields/model.ts'
-import { countRunSteps, MAX_STEPS } from '../fields/training.ts'
+import { countRunSteps } from '../run-length.ts'
 import {
   algorithmLacks,
   type Constraint,
@@ -161,27 +161,10 @@ export const trainingConstraints: Constraint[] = [
   }),
 
   noteNoEffectIf(
-    ['steps', 'epochs'],
-    (run) =>
-      usesClientSampling(run) &&
-      run.rounds > 0 &&
-      `${run.formatName('rounds')} says how long the run is`,
-  ),
-  noteNoEffectIf(
     'quickEvaluations',
     (run) =>
       run.evaluateEvery === 0 &&
       `${run.formatWithValue('evaluateEvery')} evaluates only at the end`,
-  ),
-  noteNoEffectIf(
-    'steps',
-    (run) => run.epochs > 0 && `${run.formatName('epochs')} says how long the run is`,
-  ),
-  refuseIf(
-    'epochs',
-    (run) =>
-      countRunSteps(run) > MAX_STEPS &&
-      `these are ${countRunSteps(run)} steps, and at most ${MAX_STEPS} are allowed`,
   ),
   dropStrictlyIf(
     'optimizer',
@@ -213,7 +196,7 @@ export const trainingConstraints: Constraint[] = [
   warnIf('schedule', (run) => {
     const isConstant =
       ['cosine', 'step'].includes(run.schedule) &&
-      countRunSteps(run) <= countRunSteps({ ...run, epochs: 1, rounds: 0 })
+      countRunSteps(run) <= countRunSteps({ ...run, epochs: 1, rounds: 0, megabytes: 0 })
     return (
       isConstant &&
       'it changes between epochs, so the learning rate of this single one stays constant; linear and triangle change with every step'
@@ -317,16 +300,6 @@ function tryBuildOwnLayers(run: RunConfig): Model | string | null {
 
 const hasOwnLayersWithoutBatchNorm = (run: RunConfig): boolean =>
   run.model === 'own-layers' && !(tryBuildOwnLayers(run) as Model).batchNormScope
-
-/** Returns the function's result, or the message of the `LabError` that it throws. */
-function catchLabError<T>(compute: () => T): T | string {
-  try {
-    return compute()
-  } catch (error) {
-    if (error instanceof LabError) return error.message
-    throw error
-  }
-}
 
 /**
  * Returns what is wrong with the tensors that the setting `personal` or `frozen` selects, or null.

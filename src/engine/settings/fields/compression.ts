@@ -15,6 +15,7 @@ export const compressionSettings = {
   compressor: {
     schema: compressorSchema.prefault({ id: 'top-k' }),
     help: 'Gradient compression: what is kept of a vector before it is sent',
+    isBasic: true,
   },
   resetCompressor: {
     schema: resetCompressorSchema.prefault({ id: 'matching' }),

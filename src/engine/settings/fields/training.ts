@@ -6,43 +6,20 @@ import { viewCounts } from '../../data/stored-images.ts'
 import { countAssignedExamples } from '../../modalities/index.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
 import { batchSizesSchema } from '../batch-sizes.ts'
-import { type ClientSampling, countRoundsPerEpoch, usesClientSampling } from './clients.ts'
 import type { Setting } from './setting.ts'
 
 export const MAX_STEPS = 1_000_000
 const evaluateAveragedNames = ['sparing', 'always'] as const
 
-interface RunLengthSettings extends ClientSampling {
-  rounds: number
-  steps: number
-  epochs: number
-  batchSize: number
-  trainImages: number
-  heldOutImages: number
-  workers: number
-}
-
 /**
  * Returns the mean number of images in a shard. That is also the largest possible batch, because
  * smaller shards are repeated.
  */
-export const countImagesPerWorker = (
-  run: Pick<RunLengthSettings, 'trainImages' | 'heldOutImages' | 'workers'>,
-): number => Math.floor(countAssignedExamples(run) / run.workers)
-
-/**
- * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the
- * whole batches in a worker's shard, and all shards have the same size. With clients, each step is
- * a round.
- */
-export function countRunSteps(run: RunLengthSettings): number {
-  const { epochs, steps, rounds, batchSize } = run
-  if (usesClientSampling(run) && rounds > 0) return rounds
-  if (epochs === 0) return steps
-  if (usesClientSampling(run)) return Math.max(1, Math.round(epochs * countRoundsPerEpoch(run)))
-  const batchesPerEpoch = Math.floor(countImagesPerWorker(run) / batchSize)
-  return Math.max(1, Math.round(epochs * batchesPerEpoch))
-}
+export const countImagesPerWorker = (run: {
+  trainImages: number
+  heldOutImages: number
+  workers: number
+}): number => Math.floor(countAssignedExamples(run) / run.workers)
 
 /**
  * Returns the number of images on which each worker calibrates BatchNorm, if its shard has that
@@ -63,6 +40,21 @@ export const trainingSettings = {
   epochs: {
     schema: z.number().min(0).max(10_000).default(0),
     help: 'How many times each worker goes through its training examples; replaces the number of steps unless 0',
+  },
+  megabytes: {
+    schema: z.number().min(0).max(1e7).default(0),
+    help: 'A budget for the upload of each worker, as the mean over the workers. The run gets as many steps as fit into it; replaces steps and epochs unless 0',
+    label: 'Upload budget per worker',
+    unit: 'MB',
+  },
+  targetAccuracy: {
+    schema: z.number().min(0).max(1).default(0),
+    help: 'The results say after how many steps, bytes and seconds an evaluation of the averaged model first had this accuracy, such as 0.8 or 80%; 0: no target',
+  },
+  stopAtTarget: {
+    schema: z.boolean().default(false),
+    help: 'End the run once it has the target accuracy. It is then evaluated on a validation set, by default a tenth of the training examples',
+    label: 'Stop at the target',
   },
   batchSize: {
     schema: z.int().min(1).max(1_024).default(32),
@@ -206,7 +198,7 @@ export const trainingSettings = {
   },
   evaluateAveraged: {
     schema: z.enum(evaluateAveragedNames).default('sparing'),
-    help: 'When to evaluate the averaged model, for which workers must send their models if they differ. sparing: at the end, and earlier as long as evaluations send at most a tenth of the training bytes',
+    help: 'When tabs evaluate the averaged model, for which they must send their models if these differ. sparing: at the end, and earlier as long as evaluations send at most a tenth of the training bytes. Simulated workers always do',
     label: 'Evaluate averaged model',
   },
   seed: {

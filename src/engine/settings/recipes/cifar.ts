@@ -5,8 +5,8 @@
 
 import { cifarFormats } from '../../data/sets/cifar-formats.ts'
 import { countImagesPerStep } from '../fields/clients.ts'
-import { countRunSteps } from '../fields/training.ts'
 import { hasQuickEvaluations } from '../rounds.ts'
+import { countRunSteps } from '../run-length.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
 export const CIFAR_TRAIN_IMAGES = 50_000

@@ -3,16 +3,20 @@
 import { findAlgorithm } from '../../algorithms/index.ts'
 import { settingNameByPath } from '../fields/index.ts'
 import type { SettingsLayer } from '../layers.ts'
+import { filterValues } from '../paths.ts'
+import { countRunSteps } from '../run-length.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
 /**
- * Lets the user's `steps` replace the `epochs` of a recipe or file, and turns compression on if the
+ * Lets the user's length replace one in another unit that a recipe or file has, and turns compression on if the
  * user asks for fewer than 32 bits per value.
  */
 export function deriveFromChoices({ run, choices }: StageInput): StageLayers {
   const layers: SettingsLayer[] = []
-  if ('steps' in choices && !('epochs' in choices) && run.epochs > 0)
-    layers.push({ origin: 'implied', values: { epochs: 0 } })
+  const hasChosenLength = 'steps' in choices || Boolean(choices.epochs || choices.megabytes)
+  for (const unit of ['epochs', 'megabytes'] as const)
+    if (hasChosenLength && !(unit in choices) && run[unit] > 0)
+      layers.push({ origin: 'implied', values: { [unit]: 0 } })
 
   const needsCompression =
     Number(choices.valueBits) < 32 && !('compressUpdates' in choices) && !run.compressUpdates
@@ -41,4 +45,32 @@ export function suggestSplitLocalTests({ run, choices }: StageInput): StageLayer
     !('ownModelTests' in choices) && (run.ownModelTests > 0 || run.quickEvaluations)
   if (!isLimitedByRecipe) return []
   return [{ origin: 'dataset', values: { splitLocalTests: true } }]
+}
+
+/** The points of the curve of a run whose length follows from a budget. */
+const EVALUATIONS_IN_BUDGET = 10
+const MAX_HELD_OUT_EXAMPLES = 5_000
+
+/**
+ * Evaluates a run with a budget often enough for a curve, however many steps it gets. A target
+ * needs the averaged model's accuracy at every evaluation, and a stop needs a validation set.
+ */
+export function suggestEvaluationsForCost({ run, choices }: StageInput): StageLayers {
+  const values = {
+    ...(Number(choices.megabytes) > 0 && {
+      evaluateEvery: Math.ceil(countRunSteps(run) / EVALUATIONS_IN_BUDGET),
+    }),
+    ...(Number(choices.targetAccuracy) > 0 && {
+      evaluateAveraged: 'always',
+      quickEvaluations: false,
+    }),
+    ...(run.stopAtTarget &&
+      run.heldOutImages === 0 && {
+        heldOutImages: Math.min(MAX_HELD_OUT_EXAMPLES, Math.ceil(run.trainImages / 10)),
+      }),
+  }
+  const unchosenValues = filterValues(values, (path) => !(path in choices))
+  return Object.keys(unchosenValues).length > 0
+    ? [{ origin: 'implied', values: unchosenValues }]
+    : []
 }

@@ -7,7 +7,7 @@ import { type MergedSettings, mergeLayers, type SettingsLayer } from '../layers.
 import type { ResolveContext } from '../types.ts'
 import { suggestCifarTestSet, suggestCifarTrainingSet } from './cifar.ts'
 import { suggestForData, suggestImageFormat, suggestNoFlips, suggestTextOptimizer } from './data.ts'
-import { deriveFromChoices, suggestSplitLocalTests } from './implied.ts'
+import { deriveFromChoices, suggestEvaluationsForCost, suggestSplitLocalTests } from './implied.ts'
 import { suggestForModel } from './model.ts'
 import {
   suggestRecipeChoices,
@@ -38,6 +38,7 @@ const stages: readonly RecipeStage[] = [
   suggestBatchSizesBySpeed,
   deriveTrainImagesFromIndices,
   suggestRecipeEvaluations,
+  suggestEvaluationsForCost,
   suggestCifarTestSet,
   suggestSplitLocalTests,
 ]

@@ -8,7 +8,11 @@
  * (../migrate.ts).
  */
 
-import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
+import {
+  findAlgorithm,
+  getEffectiveOptimizer,
+  getTunedAlgorithmId,
+} from '../../algorithms/index.ts'
 import { getDataTraits } from '../../modalities/data-traits.ts'
 import { getModality } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
@@ -192,7 +196,7 @@ const cifarLearningRates: Partial<Record<ModelName, Partial<Record<string, numbe
 }
 
 function getCifarTuning({ model, algorithm }: RunConfig): Recipe {
-  const learningRate = cifarLearningRates[model]?.[algorithm.id]
+  const learningRate = cifarLearningRates[model]?.[getTunedAlgorithmId({ algorithm })]
   return {
     ...(model === 'resnet20-bn' && { freezeBatchNorm: 0.3, calibrationImages: 512 }),
     ...(learningRate && { learningRate }),
@@ -306,7 +310,7 @@ function keepApplicableSettings(
   }
 }
 
-/** Returns the length and the evaluations of a run on all of CIFAR, unless `steps` is given. */
+/** Returns the length and the evaluations of a run on all of CIFAR, unless it has another length. */
 function getCifarRunLength(
   { layerValues }: StageInput,
   modelOverrides: Recipe,
@@ -317,7 +321,9 @@ function getCifarRunLength(
     evaluateEvery = IMAGES_PER_EVALUATION / batchSize,
     ownModelTests = LOCAL_TEST_IMAGES,
   } = modelOverrides
-  return 'steps' in layerValues ? { ownModelTests } : { ownModelTests, epochs, evaluateEvery }
+  return 'steps' in layerValues || layerValues.megabytes
+    ? { ownModelTests }
+    : { ownModelTests, epochs, evaluateEvery }
 }
 
 /** Returns the family of the run's optimizer. SGD counts as `momentum` if the algorithm adds that. */

@@ -3,11 +3,11 @@
  * layers of settings with a lower priority than the user's choices.
  */
 
-import { findAlgorithm } from '../../algorithms/index.ts'
+import { findAlgorithm, getTunedAlgorithmId } from '../../algorithms/index.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { countRunSteps } from '../fields/training.ts'
 import type { SettingsLayer } from '../layers.ts'
 import { parseChoices, toSettingName } from '../paths.ts'
+import { countRunSteps } from '../run-length.ts'
 import { type NamedRecipe, namedRecipes, recipeNames } from './named.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
@@ -31,7 +31,7 @@ export function findNamedRecipe(input: StageInput): Partial<NamedRecipe> {
 
 /** Whether a run has the model and the algorithm for which its recipe was tuned. */
 export const isRecipeTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
-  run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
+  getTunedAlgorithmId(run) === choices?.algorithm?.id && run.model === choices?.model
 
 /** Whether the run's length is given in epochs, and is at most one. */
 export const isShortRun = ({ run, choices }: StageInput): boolean =>
@@ -72,7 +72,7 @@ export function suggestRecipeTuning(input: StageInput): StageLayers {
     if (values) layers.push(createRecipeLayer(values, omissionNote))
   }
 
-  if (run.algorithm.id === recipe.choices?.algorithm?.id) addLayer(recipe.forOwnAlgorithm)
+  if (getTunedAlgorithmId(run) === recipe.choices?.algorithm?.id) addLayer(recipe.forOwnAlgorithm)
   if (isRecipeTunedFor(recipe, run)) {
     addLayer(recipe.tuning)
     if (isShortRun(input)) addLayer(recipe.shortRunTuning)

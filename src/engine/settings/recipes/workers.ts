@@ -5,7 +5,7 @@
  * docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
  */
 
-import { findAlgorithm, findPartnerKind } from '../../algorithms/index.ts'
+import { findAlgorithm, findPartnerKind, getTunedAlgorithmId } from '../../algorithms/index.ts'
 import { isImported } from '../../models/imported.ts'
 import { isTimeVarying } from '../../topology/graphs.ts'
 import { getRunSpectralGap } from '../../topology/spectral-gap.ts'
@@ -13,8 +13,8 @@ import { explainEqualBatches } from '../constraints/training.ts'
 import type { SettingNote } from '../errors.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { countRunSteps } from '../fields/training.ts'
 import { toSettingName } from '../paths.ts'
+import { countRunSteps } from '../run-length.ts'
 import { findNamedRecipe, isRecipeTunedFor, isShortRun } from './named-stages.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
@@ -65,7 +65,7 @@ function divideGlobalBatch(tunedBatchSize: number, growth: number, workers: numb
 export function suggestForWorkerCount(input: StageInput): StageLayers {
   const { run, getSuggestedConfig } = input
   const recipe = findNamedRecipe(input)
-  const usesGtMuon = run.algorithm.id === 'gt-muon'
+  const usesGtMuon = getTunedAlgorithmId(run) === 'gt-muon'
   const adaptsToWorkers = recipe.adaptsToWorkers || (isImported(run) && usesGtMuon)
   if (!adaptsToWorkers || run.workers <= TUNED_WORKER_COUNT || usesClientSampling(run)) return []
 
@@ -79,7 +79,8 @@ export function suggestForWorkerCount(input: StageInput): StageLayers {
   const sqrtScaling = Math.sqrt((run.workers * batchSize) / (TUNED_WORKER_COUNT * tunedBatchSize))
   const learningRate = tunedRate * (keepsGlobalBatch ? LEARNING_RATE_FACTOR : sqrtScaling)
   const muonSettings = {
-    'algorithm.beta': MUON_BETA,
+    // A typed rule sets its momentum itself.
+    ...('beta' in run.algorithm && { 'algorithm.beta': MUON_BETA }),
     learningRate: Number(learningRate.toPrecision(2)),
   }
   const usesKautz = findPartnerKind(run) === 'neighbors' && allowsKautzGraph(run)

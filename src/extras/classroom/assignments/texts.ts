@@ -18,7 +18,7 @@ export const handInTexts = {
     label: 'Table of runs',
     name: 'Run',
     accuracy: 'Accuracy',
-    sent: 'Sent per worker',
+    sent: 'Upload per worker',
     time: 'Time',
     state: 'State',
     run: 'Run',

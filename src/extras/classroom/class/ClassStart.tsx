@@ -4,7 +4,7 @@
  */
 
 import './class.css'
-import { Button, Group, SimpleGrid } from '@mantine/core'
+import { Button, type ButtonProps, Group, SimpleGrid } from '@mantine/core'
 import { BookOpenIcon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { isOwnTabHost } from '../../../app/api/base.ts'
@@ -62,12 +62,23 @@ const SubtleButton = ({ text, onClick }: { text: string; onClick(): void }) => (
   </Button>
 )
 
-function ActivityButtons() {
+/** Lets the teacher choose a lesson, and shows it to the class. */
+function ShowLessonButton(buttonProps: ButtonProps) {
   const { changePlan } = useActions()
   const presentLesson = (lesson: Lesson) => {
     openLesson(lesson)
     changePlan({ lesson: toShownLesson({ lesson, step: 0, code: null }, 0) })
   }
+  return (
+    <LessonChoice onOpen={presentLesson}>
+      <Button leftSection={<BookOpenIcon size={20} />} {...buttonProps}>
+        {texts.showLesson}
+      </Button>
+    </LessonChoice>
+  )
+}
+
+function ActivityButtons() {
   return (
     <SimpleGrid cols={{ base: 1, xs: 2 }} spacing={12}>
       <Button
@@ -77,11 +88,7 @@ function ActivityButtons() {
       >
         {texts.teachPictures}
       </Button>
-      <LessonChoice onOpen={presentLesson}>
-        <Button size="xl" leftSection={<BookOpenIcon size={20} />}>
-          {texts.showLesson}
-        </Button>
-      </LessonChoice>
+      <ShowLessonButton size="xl" />
     </SimpleGrid>
   )
 }
@@ -121,11 +128,13 @@ function ClassCode({ children }: { children?: ReactNode }) {
  */
 export function CodeBar() {
   const isHidden = useCodeHidden()
+  const hasLesson = useLab(({ lesson }) => lesson !== null)
   if (isHidden) return null
   return (
     <div className="code-bar">
       <ClassCode>
         <Group gap={6}>
+          {!hasLesson && <ShowLessonButton variant="default" />}
           <Button variant="default" onClick={() => showScreen('class')}>
             {texts.larger}
           </Button>

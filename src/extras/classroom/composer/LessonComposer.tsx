@@ -17,11 +17,13 @@ import {
 import { ArrowDownIcon, ArrowUpIcon, LinkIcon } from 'lucide-react'
 import { use, useEffect, useId, useRef } from 'react'
 import { getFieldLabel } from '../../../app/api/base.ts'
+import { WhereChoice } from '../../../app/api/dashboard.ts'
 import {
   checkRunDraft,
   countTabWorkers,
   runTexts,
   setDraft,
+  setSimulated,
   swarmTexts,
   toRoomAddressUnlessHome,
   useLab,
@@ -78,7 +80,7 @@ export function LessonComposer() {
   const { title, summary, conclusion, controls: shownControls, steps } = composition
   const addStep = () => {
     if (!formConfig) return
-    const { view, simulated } = useLab.getState()
+    const { view } = useLab.getState()
     const newStep = createComposedStep({
       title: '',
       text: '',
@@ -87,9 +89,7 @@ export function LessonComposer() {
       view,
       runs: [{ label: '', config: formConfig }],
     })
-    // The first step decides whether the lesson's workers are simulated.
-    if (steps.length === 0) changeComposition({ simulated, steps: [newStep] })
-    else changeComposition({ steps: [...steps, newStep] })
+    changeComposition({ steps: [...steps, newStep] })
   }
   return (
     <section className="card lesson" aria-label={texts.title}>
@@ -114,6 +114,13 @@ export function LessonComposer() {
         value={summary}
         maxLength={240}
         onChange={(event) => changeComposition({ summary: event.target.value })}
+      />
+      <WhereChoice
+        simulated={composition.simulated}
+        onChange={(simulated) => {
+          changeComposition({ simulated })
+          setSimulated(simulated)
+        }}
       />
       {steps.map((step, index) => (
         <StepEditor key={step.key} step={step} index={index} />

@@ -17,8 +17,9 @@ import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import type { RunSpeed } from '../../../engine/index.ts'
 import type { Settings } from '../figures/methods.ts'
-import { formatSweepTable } from '../sweep/table.ts'
+import { listSweepMethods } from '../figures/methods.ts'
 import { countRuns } from '../sweep/tuning.ts'
+import { formatFullTable } from '../table/text.ts'
 import {
   findFilterProblem,
   matchesFilter,
@@ -211,5 +212,5 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
   const verdictText = claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`
   const heading = `${claim.statement} (${claim.paper})${verdictText}`
   const detailLines = details.map((line) => `  ${line}\n`).join('')
-  return `${formatSweepTable(summary.table)}\n\n${heading}\n${detailLines}\n`
+  return `${formatFullTable(listSweepMethods(summary))}\n\n${heading}\n${detailLines}\n`
 }

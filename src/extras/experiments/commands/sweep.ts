@@ -3,33 +3,24 @@
  * Its runs wait in a queue, from which this machine and others take them.
  */
 
-import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Command, Option } from 'commander'
-import { acceptOneOf, createNumberParser } from '../../../cli/flags/flag-values.ts'
-import { makeResultsFolder, ResultsError } from '../../../cli/runs/results.ts'
+import { Command } from 'commander'
+import { createNumberParser } from '../../../cli/flags/flag-values.ts'
+import { makeResultsFolder } from '../../../cli/runs/results.ts'
 import { createInterruptSignal } from '../../../cli/system/interrupt.ts'
-import { openBrowser } from '../../../cli/system/open-browser.ts'
 import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
-import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
-import { writeOutput } from '../../../cli/system/write-output.ts'
-import { ConfigError, quoteValue } from '../../../engine/index.ts'
-import { renderSvg } from '../figures/drawing.ts'
-import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../figures/figure.ts'
-import { loadFont } from '../figures/font.ts'
-import { buildMethodFigure, type FigureAxisName, figureAxes } from '../figures/methods.ts'
-import { renderPdf } from '../figures/pdf.ts'
-import { formatSweepTable } from '../sweep/table.ts'
-import { readSweepResults } from './report/files.ts'
-import { listReportedMethods } from './report/page.ts'
+import { ConfigError } from '../../../engine/index.ts'
+import { listSweepMethods } from '../figures/methods.ts'
+import { formatFullTable } from '../table/text.ts'
 import { ArtifactTransfer } from './sweep/artifact-transfer.ts'
 import { openServer } from './sweep/database.ts'
 import { describeDryRun } from './sweep/estimate.ts'
 import { planSweepInFolder } from './sweep/migrate-folder.ts'
 import { type Job, SweepQueue } from './sweep/queue.ts'
 import { readSweepFile } from './sweep/read.ts'
+import { figureCommand, showCommand, tableCommand } from './sweep/result-commands.ts'
 import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
 import { computeQueuedRuns } from './sweep/work.ts'
 
@@ -74,6 +65,7 @@ export function sweepCommand(): Command {
     .enablePositionalOptions()
     .addCommand(workCommand())
     .addCommand(showCommand())
+    .addCommand(tableCommand())
     .addCommand(figureCommand())
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
     const sweepFile = await readSweepFile(file)
@@ -92,7 +84,7 @@ export function sweepCommand(): Command {
     if (flags.dryRun) process.stdout.write(await describeDryRun(plan, flags.threads))
     else {
       const resumeCommand = `${terminalCommand} sweep ${quoteShellWord(file)} --out ${quoteShellWord(folder)}`
-      const { table, status } = await runSweep({
+      const summary = await runSweep({
         ...flags,
         sweep,
         plan,
@@ -100,91 +92,11 @@ export function sweepCommand(): Command {
         resumeCommand,
         signal: createInterruptSignal(),
       })
-      process.stdout.write(`${formatSweepTable(table)}\n`)
+      process.stdout.write(`${formatFullTable(listSweepMethods(summary))}\n`)
       // 130 is the exit code of a process that Ctrl+C has ended.
-      if (status === 'stopped') process.exitCode = 130
+      if (summary.status === 'stopped') process.exitCode = 130
     }
   })
-}
-
-function showCommand(): Command {
-  return new Command('show')
-    .description('Show the results of a sweep in the browser, and follow them while it goes on')
-    .argument('<folder>', 'of the sweep, as results/NAME')
-    .action(async (folder: string) => {
-      if (!['runs', 'summary.json'].some((name) => existsSync(path.join(folder, name))))
-        throw new ResultsError(
-          `got ${JSON.stringify(folder)}, which contains no sweep; expected the folder that was given as --out`,
-        )
-      await ensurePrerequisites({ build: true })
-      const { startServer } = await import('../../../cli/server/server.ts')
-      const { sweepRoutes } = await import('./sweep/routes.ts')
-      const server = await startServer({ routes: sweepRoutes(folder) })
-      const page = `${server.url}sweep.html?follow`
-      process.stdout.write(`${folder} is shown at ${page} (Ctrl-C stops it)\n`)
-      openBrowser(page)
-      await new Promise((resolve) => createInterruptSignal().addEventListener('abort', resolve))
-      await server.close()
-    })
-}
-
-interface FigureFlags {
-  out: string
-  x: FigureAxisName
-  width: keyof typeof figureWidths
-}
-
-function figureCommand(): Command {
-  return new Command('figure')
-    .description('Draw the accuracy of all rows as a figure for a paper, and print its caption')
-    .argument('<folder>', 'of the sweep, as results/NAME')
-    .option('--out <file>', 'the figure, as .pdf or .svg', 'figure.pdf')
-    .addOption(
-      acceptOneOf(
-        new Option('--x <name>', 'what the horizontal axis counts').default('steps'),
-        Object.keys(figureAxes),
-      ),
-    )
-    .addOption(
-      acceptOneOf(
-        new Option(
-          '--width <name>',
-          'that of a column, 3.25 inches, or of a page with two, 6.75',
-        ).default('column'),
-        Object.keys(figureWidths),
-      ),
-    )
-    .action(async (folder: string, { out, x: xAxisName, width }: FigureFlags) => {
-      const isPdf = /\.pdf$/i.test(out)
-      if (!isPdf && !/\.svg$/i.test(out))
-        throw new ConfigError([
-          {
-            field: '--out',
-            message: `got ${quoteValue(out)}; allowed: files ending in .pdf or .svg`,
-          },
-        ])
-      const [sweep, secondSweep] = await readSweepResults(folder)
-      if (secondSweep)
-        throw new ResultsError(
-          `got ${quoteValue(folder)}, which contains several sweeps; expected the folder of one`,
-        )
-      const reportedRows = listReportedMethods(sweep)
-      if (reportedRows.length === 0)
-        throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
-      const { figure, caption, note } = buildMethodFigure(
-        reportedRows.slice(0, MAX_FIGURE_LINES),
-        xAxisName,
-      )
-      const drawing = drawFigure(figure, figureWidths[width])
-      await writeOutput(out, isPdf ? renderPdf(drawing, await loadFont()) : renderSvg(drawing))
-      if (reportedRows.length > MAX_FIGURE_LINES)
-        process.stderr.write(
-          `drawn are the first ${MAX_FIGURE_LINES} of ${reportedRows.length} rows; more lines could not be told apart\n`,
-        )
-      if (note) process.stderr.write(`${note}\n`)
-      process.stderr.write(`${out} has the figure. Its caption:\n`)
-      process.stdout.write(`${caption}\n`)
-    })
 }
 
 function workCommand(): Command {

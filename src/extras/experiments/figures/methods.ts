@@ -16,6 +16,8 @@ import {
 } from '../../../engine/index.ts'
 import { formatRuleInOneLine, labelRule } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
+import { computeDeviation, type TableRow } from '../sweep/table.ts'
+import type { RunRecord } from '../sweep/tuning.ts'
 import type { Figure } from './figure.ts'
 
 /*
@@ -42,7 +44,6 @@ export interface SeedsPoint {
   step: number
   epoch: number
   seconds: number
-  /** sent by all workers together */
   sentBytes: number
   mean: number
   /** the lowest and the highest of the seeds */
@@ -79,24 +80,27 @@ export function averageOverSeeds(
         mean,
         low: Math.min(...values),
         high: Math.max(...values),
-        deviation: Math.sqrt(
-          values.reduce((sum, value) => sum + (value - mean) ** 2, 0) /
-            Math.max(1, values.length - 1),
-        ),
+        deviation: computeDeviation(values),
       }
     })
     .sort((a, b) => a.step - b.step)
 }
 
+/** A row of a sweep's table with its finished runs, and with the trials of its tuning. */
+export interface SweepMethod extends Method<RunRecord> {
+  row: TableRow
+  trials: readonly RunRecord[]
+}
+
 /**
- * Returns a method for each row of a sweep's table. Trials of the tuning are left out, because they
- * are evaluated on other images.
+ * Returns a method for each row of a sweep's table.
+ * @param configs the settings of runs by key, because summaries of earlier releases lack them
  */
-export function listSweepMethods({
-  table,
-  runs,
-}: Pick<SweepSummary, 'table' | 'runs'>): Method<SweepSummary['runs'][number]>[] {
-  const runsByRow = table.map((): SweepSummary['runs'] => [])
+export function listSweepMethods(
+  { table, runs }: Pick<SweepSummary, 'table' | 'runs'>,
+  configs?: ReadonlyMap<string, RunConfig>,
+): SweepMethod[] {
+  const runsByRow = table.map((): RunRecord[] => [])
   // A row lacks the settings that do not apply to it, so several can match a run. The one with the
   // most settings wins.
   const rows = table
@@ -106,18 +110,42 @@ export function listSweepMethods({
     const row =
       rows.find(({ settings }) => settings.every(([name, value]) => run.settings[name] === value))
         ?.index ?? -1
-    if (row >= 0 && run.purpose === 'result' && run.status === 'finished') runsByRow[row].push(run)
+    runsByRow[row]?.push(run)
   }
-  const ruleTexts = table.flatMap(({ settings }) =>
-    RULE_PATH in settings ? String(settings[RULE_PATH]) : [],
-  )
-  return table.map((row, i) => {
-    const config = readRowConfig(row)
+  const ruleTexts = listRuleTexts(table)
+  const methods = table.map((row, i) => {
+    const runs = runsByRow[i].filter(
+      ({ purpose, status }) => purpose === 'result' && status === 'finished',
+    )
+    const config = readRowConfig(row) ?? configs?.get(runs[0]?.key) ?? null
     // If only seeds vary, there is a single row without settings of its own.
     const name =
       nameMethod(row.settings, ruleTexts) ||
       (config ? nameMethod({ algorithm: config.algorithm.id }) : `row ${i + 1}`)
-    return { name, config, runs: runsByRow[i] }
+    const trials = runsByRow[i].filter(({ purpose }) => purpose === 'trial')
+    return { name, config, runs, row, trials }
+  })
+  return withBytesPerWorker(methods)
+}
+
+export const listRuleTexts = (rows: readonly { settings: Settings }[]): string[] =>
+  rows.flatMap(({ settings }) => (RULE_PATH in settings ? String(settings[RULE_PATH]) : []))
+
+/**
+ * Converts the curves from the upload of all workers, as it is stored, to that per worker. They stay
+ * as they are if any has simulated clients, or an unknown number of workers.
+ */
+export function withBytesPerWorker<Row extends Method<RunRecord>>(methods: Row[]): Row[] {
+  const hasWorkers = ({ config, runs }: Method) =>
+    config ? !usesClientSampling(config) : runs.length === 0
+  if (!methods.every(hasWorkers)) return methods
+  return methods.map((method) => {
+    const workers = method.config?.workers ?? 1
+    const runs = method.runs.map((run) => ({
+      ...run,
+      curve: run.curve.map((point) => ({ ...point, sentBytes: point.sentBytes / workers })),
+    }))
+    return { ...method, runs, isPerWorker: true }
   })
 }
 
@@ -142,6 +170,7 @@ const RULE_PATH = 'algorithm.rule'
 export const nameMethod = (settings: Settings, rules: readonly string[] = []): string =>
   Object.entries(settings)
     .map(([name, value]) => {
+      if (name === 'name') return String(value)
       if (name === 'algorithm') return findAlgorithm(String(value))?.title ?? String(value)
       if (name === 'control')
         return `Control: ${value === 'iid' ? 'IID' : String(value).replace('-', ' ')}`
@@ -163,7 +192,7 @@ export const figureAxes = {
   steps: { label: 'Steps', getValue: ({ step }: SeedsPoint) => step },
   epochs: { label: 'Epochs', getValue: ({ epoch }: SeedsPoint) => epoch },
   megabytes: {
-    label: 'MB sent by all workers',
+    label: 'MB uploaded by all workers',
     log: true,
     getValue: ({ sentBytes }: SeedsPoint) => sentBytes / 1e6,
   },
@@ -179,7 +208,7 @@ const clientAxisLabels: { [Axis in FigureAxisName]?: string } = {
 export function getAxisLabel(axis: FigureAxisName, methods: readonly Method[]): string {
   const clientLabel = clientAxisLabels[axis]
   if (clientLabel && getCommonProgressUnit(methods) === 'round') return clientLabel
-  if (axis === 'megabytes' && methods[0]?.isPerWorker) return 'MB sent per worker'
+  if (axis === 'megabytes' && methods[0]?.isPerWorker) return 'MB uploaded per worker'
   return figureAxes[axis].label
 }
 
@@ -239,8 +268,9 @@ const SPARSE_CURVES_NOTE =
 const MIN_DOWNSAMPLED_POINTS = 50
 
 /** Tells whether a run's curve lacks more than a fifth of its evaluations. */
-const isSparse = ({ config, runs }: Method) =>
+export const isSparse = ({ config, runs }: Method) =>
   config !== null &&
+  !config.stopAtTarget &&
   runs.some(
     ({ curve }) => curve.length < Math.min(MIN_DOWNSAMPLED_POINTS, 0.8 * countEvaluations(config)),
   )

@@ -64,14 +64,9 @@ function buildNotebook(
   methods: readonly Method[],
   { start: startCommand = CHECKOUT_COMMAND, folder = '.' }: LabCommand,
 ): string {
-  // Repeated runs test the averaged model at every evaluation, to get whole curves. That does not
-  // change the training.
   const repetitions = runs.map((run) => ({
     run,
-    ...buildRepeatCommand(
-      { ...run, config: { ...run.config, evaluateAveraged: 'always' } },
-      { evaluations: true },
-    ),
+    ...buildRepeatCommand(run, { evaluations: true }),
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
   const { averagedModelField: scoreColumn, factor } = scores[getTask(runs[0].config)]

@@ -65,6 +65,8 @@ const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
   ...([
     'steps',
     'epochs',
+    'megabytes',
+    'targetAccuracy',
     'batchSize',
     'learningRate',
     'optimizer',

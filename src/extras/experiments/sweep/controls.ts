@@ -15,6 +15,7 @@ import { type Draft, toDraft } from '../../../library/index.ts'
 const withoutCommunication = (id: string, config: RunConfig): Draft =>
   toDraft({
     algorithm: { id },
+    ...(config.megabytes > 0 && { steps: config.steps }),
     schedule: config.schedule,
     ...(config.freezeBatchNorm > 0 && { freezeBatchNorm: config.freezeBatchNorm }),
     batchSize: config.batchSize,

@@ -12,18 +12,22 @@ import {
   findAlgorithm,
   findPartnerKind,
   isImported,
+  isLengthSetting,
   isPrivacySwitch,
   isSettingKept,
+  lengthSettings,
   listNoteTexts,
   migrateSweepSettings,
   type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
+  refuseTwoLengths,
   resolveConfig,
 } from '../../../engine/index.ts'
 import {
   type Draft,
   formatFieldIssue,
+  implyOwnRule,
   parseDraftChoices,
   removeDraftFields,
   toDraft,
@@ -71,6 +75,13 @@ export function planSweep(file: SweepFile, maxRuns = MAX_RUNS): SweepPlan {
     // Combinations that only differ in settings that the algorithm does not use are the same run.
     if (!rowRun || rows.has(JSON.stringify(rowRun.settings))) continue
     if (rowRun.settings.control && runKeys.has(rowRun.key)) continue
+    if (rowRun.settings.name && runKeys.has(rowRun.key))
+      throw new ConfigError([
+        {
+          field: combination[0].place,
+          message: `${rowRun.settings.name} is the same run as an earlier row; give it other settings, or leave it out`,
+        },
+      ])
     runKeys.add(rowRun.key)
     rows.set(JSON.stringify(rowRun.settings), {
       settings: rowRun.settings,
@@ -118,17 +129,15 @@ class Planner {
    */
   planRun(entries: SweepEntry[], overrides: Draft = {}): PlannedRun | null {
     const { base, data, imported } = this.file
-    const writtenDraft =
-      'steps' in overrides
-        ? removeDraftFields(mergeDrafts(entries), 'epochs')
-        : mergeDrafts(entries)
-    const draft = { ...this.denseBaselineSettings, ...writtenDraft, ...overrides }
+    const writtenDraft = implyOwnRule(mergeDrafts(entries))
+    const draft = overrideDraft({ ...this.denseBaselineSettings, ...writtenDraft }, overrides)
     let resolved = this.issues.resolve(entries, draft, this.options)
     const privateOptions = resolved && data?.addNoisyLayout(resolved.config, this.options)
     if (privateOptions) resolved = this.issues.resolve(entries, draft, privateOptions)
     if (!resolved) return null
     const { config } = resolved
     const control = entries.find((entry) => entry.control)?.control
+    const name = entries.find(({ rowName }) => rowName)?.rowName
     // Trials and controls add no notes: they differ from ordinary runs only in settings that the
     // planner has chosen.
     if (!Number(overrides.heldOutImages) && !control)
@@ -140,13 +149,13 @@ class Planner {
     for (const path of this.listActivePaths(resolved, entries)) this.usedPaths.add(path)
     const variedPaths = this.listActivePaths(
       resolved,
-      entries.slice(base.length).filter((entry) => !entry.control),
+      entries.slice(base.length).filter((entry) => !entry.control && !entry.rowName),
     )
     const settings = withFileNames(pickSettings(resolved, variedPaths), entries)
     return {
       key: (data?.computeKey ?? computeRunKey)(config),
       config,
-      settings: { ...(control && { control }), ...settings },
+      settings: { ...(control && { control }), ...(name && { name }), ...settings },
     }
   }
 
@@ -158,11 +167,14 @@ class Planner {
     const { base } = this.file
     const firstOptions = axes
       .map(({ options }) => options[0])
-      .filter(({ draft }) => Object.keys(draft).every((path) => !(path in mergeDrafts(base))))
+      .filter(
+        (entry) =>
+          isRow(entry) || Object.keys(entry.draft).every((path) => !(path in mergeDrafts(base))),
+      )
     return this.file.controls.flatMap(({ id, place }) => {
       const baseRun = this.planRun([...base, ...firstOptions])
       if (!baseRun) return []
-      const draft = { ...mergeDrafts(firstOptions), ...controlDrafts[id](baseRun.config) }
+      const draft = overrideDraft(mergeDrafts(firstOptions), controlDrafts[id](baseRun.config))
       const controlEntries = [{ place, control: id, draft }]
       return [controlEntries]
     })
@@ -247,7 +259,9 @@ function keepBaselinesDense(entries: readonly SweepEntry[]): Draft {
   const hasCompressingAlgorithm = entries.some(
     ({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressorCount,
   )
-  const namedSettings = Object.keys(mergeDrafts(entries)).map((path) => path.split('.')[0])
+  // The compressor of a row is that row's alone.
+  const sharedEntries = entries.filter((entry) => !isRow(entry))
+  const namedSettings = Object.keys(mergeDrafts(sharedEntries)).map((path) => path.split('.')[0])
   return hasCompressingAlgorithm &&
     namedSettings.includes('compressor') &&
     !namedSettings.includes('recipe')
@@ -255,8 +269,25 @@ function keepBaselinesDense(entries: readonly SweepEntry[]): Draft {
     : {}
 }
 
-const mergeDrafts = (entries: readonly SweepEntry[]): Draft =>
-  Object.assign({}, ...entries.map((entry) => entry.draft))
+const isRow = ({ rowName }: SweepEntry) => rowName !== undefined
+
+/** A row or a control may have its length in another unit than `base`. */
+function mergeDrafts(entries: readonly SweepEntry[]): Draft {
+  let merged: Draft = {}
+  for (const entry of entries)
+    merged =
+      isRow(entry) || entry.control
+        ? overrideDraft(merged, entry.draft)
+        : { ...merged, ...entry.draft }
+  return merged
+}
+
+const overrideDraft = (draft: Draft, overrides: Draft): Draft => ({
+  ...(Object.keys(overrides).some(isLengthSetting)
+    ? removeDraftFields(draft, ...lengthSettings)
+    : draft),
+  ...overrides,
+})
 
 /** The keys of all runs in the plan's grids. */
 export const listPlanKeys = ({ rows }: SweepPlan): string[] =>
@@ -330,13 +361,7 @@ class IssueCollector {
             (field === 'privacy.id' && Object.keys(entry.draft).some(isPrivacySwitch)),
         )?.place ?? `${this.file.name}: ${field}`
     try {
-      if ('steps' in draft && 'epochs' in draft)
-        throw new ConfigError([
-          {
-            field: 'epochs',
-            message: `got ${draft.epochs}, but steps say already how long runs are`,
-          },
-        ])
+      refuseTwoLengths(draft)
       const choices = parseDraftChoices(applyRuleNumbers(draft))
       const { values, notes } = migrateSweepSettings(choices, this.file.version)
       const resolved = resolveConfig(values, options)

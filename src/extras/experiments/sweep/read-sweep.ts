@@ -1,7 +1,7 @@
 /*
  * Reads a sweep file (docs/guides/sweeps.md), with helpful errors for common typing mistakes. Its
- * section `base` has the settings of all runs, `axes` the values to compare, and `tune` the values
- * among which the best are searched. A *place* is a position in the file, such as `sweep.yaml:3:12
+ * section `base` has the settings of all runs, `rows` methods with any settings, `axes` the values
+ * to compare, and `tune` the values among which the best are searched. A *place* is a position in the file, such as `sweep.yaml:3:12
  * axes.alpha`, and every error names one. A *draft* is a set of settings as text.
  */
 
@@ -27,6 +27,7 @@ import {
   checkDraft,
   explainAmbiguousNumber,
   fieldByPath,
+  implyOwnRule,
   parseFieldNumber,
 } from '../../../library/index.ts'
 import { tableFlagNames } from '../../own-data/tables/table-flags.ts'
@@ -46,7 +47,7 @@ import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 /** Reading stops after this many errors, because nobody reads more at once. */
 const MAX_ISSUES = 10
 
-const SECTION_NAMES = ['name', 'version', 'base', 'axes', 'tune', 'controls', 'trialLength']
+const SECTION_NAMES = ['name', 'version', 'base', 'rows', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [
   ...new Set(
     [...fieldByPath.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableSettingNames),
@@ -138,34 +139,79 @@ class SweepReader {
       ...(source && { source }),
       ...(onnx && { onnx }),
       base: basePairs.flatMap(({ name, place, value }) => this.readEntry(name, place, value) ?? []),
-      axes: this.readAxes('axes', sections),
+      axes: [...this.readRows(sections), ...this.readAxes('axes', sections)],
       tune: this.readAxes('tune', sections),
       trialLength: this.readTrialLength(sections),
       controls: this.readControls(sections.get('controls')),
       version: this.version,
       notes: this.notes,
     }
-    this.refuseTunedAxes(sweep)
+    this.refuseRepeatedSettings(sweep)
     if (this.issues.length > 0) throw new ConfigError(this.issues)
     return sweep
   }
 
-  /** A tuned value would replace that of the axis, so all rows would be the same run. */
-  private refuseTunedAxes({ axes, tune }: Pick<SweepFile, 'axes' | 'tune'>): void {
+  /** A tuned value would replace that of an axis or a row, and an axis that of a row. */
+  private refuseRepeatedSettings({ axes, tune }: Pick<SweepFile, 'axes' | 'tune'>): void {
     const listPaths = ({ options }: Axis) =>
       new Set(options.flatMap(({ draft }) => Object.keys(draft)))
-    const axisByPath = new Map(
-      axes.flatMap((axis) => [...listPaths(axis)].map((path) => [path, axis])),
-    )
-    for (const tunedAxis of tune)
-      for (const path of listPaths(tunedAxis)) {
-        const axis = axisByPath.get(path)
-        if (axis)
+    const axisByPath = new Map<string, Axis>()
+    for (const axis of [...axes, ...tune])
+      for (const path of listPaths(axis)) {
+        const earlierAxis = axisByPath.get(path)
+        if (earlierAxis?.options[0].rowName !== undefined)
           this.addIssue(
-            tunedAxis.place,
-            `${path} is also in ${axis.place}; allowed: either in axes, to compare its values, or in tune, to choose the best`,
+            axis.place,
+            `${path} is also in ${earlierAxis.place}; allowed: in one of them`,
           )
+        else if (earlierAxis && tune.includes(axis))
+          this.addIssue(
+            axis.place,
+            `${path} is also in ${earlierAxis.place}; allowed: either in axes, to compare its values, or in tune, to choose the best`,
+          )
+        if (axes.includes(axis)) axisByPath.set(path, axis)
       }
+  }
+
+  /** Reads the section `rows` as an axis, whose options each have any settings and maybe a name. */
+  private readRows(sections: ReadonlyMap<string, Node | null>): Axis[] {
+    const list = sections.get('rows')
+    if (list === undefined) return []
+    const place = `${this.locate(list?.range?.[0] ?? 0)} rows`
+    if (!isSeq(list) || list.items.length === 0) {
+      const example = '[{ name: GMC, algorithm: gmc }, { name: Mine, rule: my-rule.txt }]'
+      this.addIssue(
+        place,
+        `got ${(list && this.quoteNode(list)) || 'nothing'}; expected a list such as ${example}`,
+      )
+      return []
+    }
+    const names = new Set<string>()
+    const options = (list.items as (Node | null)[]).map((item): SweepEntry => {
+      const rowPlace = `${this.locate(item?.range?.[0] ?? 0)} rows`
+      const pairs = this.readPairs(
+        this.resolveAlias(item),
+        rowPlace,
+        'the settings of a row',
+        'rows.',
+        (name) => this.toField(name),
+      )
+      const rowName = getTypedText(pairs.find(({ name }) => name === 'name')?.value)
+        .replace(/\s+/g, ' ')
+        .trim()
+      if (names.has(rowName))
+        this.addIssue(
+          rowPlace,
+          `got the name ${truncateText(rowName)} twice; give each row its own`,
+        )
+      if (rowName) names.add(rowName)
+      const inner = pairs
+        .filter(({ name }) => name !== 'name')
+        .flatMap(({ name, place, value }) => this.readEntry(name, place, value) ?? [])
+      const draft = implyOwnRule(Object.assign({}, ...inner.map((entry) => entry.draft)))
+      return { place: rowPlace, rowName, inner, draft }
+    })
+    return [{ place, options }]
   }
 
   /** Takes the file of a PyTorch model and its normalization out of the settings of `base`. */

@@ -19,6 +19,8 @@ export interface SweepEntry {
   inner?: SweepEntry[]
   /** for a setting that names a file: that name, whereas `draft` has the file's content */
   written?: Draft
+  /** Set for a row of the section `rows`: its name, or an empty text. */
+  rowName?: string
   /** the control run that these settings make */
   control?: ControlId
 }
@@ -34,6 +36,7 @@ export interface SweepFile {
   name: string
   /** the settings that all runs share */
   base: SweepEntry[]
+  /** The section `rows`, if there is one, is the first axis. */
   axes: Axis[]
   /** the settings whose best value is chosen by trial runs */
   tune: Axis[]

@@ -1,6 +1,6 @@
 /*
  * The table of a sweep: a row for each combination of settings, with means and confidence intervals
- * over its seeds. It is written as text and as CSV.
+ * over its seeds, as summary.json has it. ../table shows it.
  */
 
 import { type Evaluation, type RunSummary, withClientBytes } from '../../../cluster/index.ts'
@@ -8,9 +8,10 @@ import {
   computeMean,
   isPersonalized,
   readPastConfig,
+  sum,
   toStoredConfig,
 } from '../../../engine/index.ts'
-import { formatCsv, formatMarkdownTable, formatRuleInOneLine } from '../../../library/index.ts'
+import { formatRuleInOneLine, readRuleName } from '../../../library/index.ts'
 import type { Settings, SweepPlan } from './plan-types.ts'
 import type { SweepSummary } from './sweep-summary.ts'
 import { findBestCandidate, type Records, type RunRecord } from './tuning.ts'
@@ -80,11 +81,14 @@ export function estimateMean(values: number[]): Estimate | null {
   if (count === 0) return null
   const mean = computeMean(values)
   if (count === 1) return { mean, interval: null }
-  const deviation = Math.sqrt(
-    values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1),
-  )
-  const margin = (computeStudentTQuantile(count - 1) * deviation) / Math.sqrt(count)
+  const margin = (computeStudentTQuantile(count - 1) * computeDeviation(values)) / Math.sqrt(count)
   return { mean, interval: [mean - margin, mean + margin] }
+}
+
+/** The sample standard deviation, with n - 1; 0 for a single value. */
+export function computeDeviation(values: readonly number[]): number {
+  const mean = computeMean(values)
+  return Math.sqrt(sum(values.map((value) => (value - mean) ** 2)) / Math.max(1, values.length - 1))
 }
 
 /**
@@ -163,14 +167,6 @@ const computeStudentTQuantile = (degreesOfFreedom: number) =>
     2.8225 / degreesOfFreedom ** 2 +
     2.5559 / degreesOfFreedom ** 3
 
-/** A mean with its confidence interval: `54.3 % [52.1, 56.5]` */
-export function formatEstimate(estimate: Estimate | null): string {
-  if (!estimate) return '-'
-  const formatAsPercent = (fraction: number) => (100 * fraction).toFixed(1)
-  const { mean, interval } = estimate
-  return `${formatAsPercent(mean)} %${interval ? ` [${interval.map(formatAsPercent).join(', ')}]` : ''}`
-}
-
 /** Settings in a sentence: `algorithm gt-dsum, alpha 0.1` */
 export const formatRowSettings = (settings: Settings) =>
   Object.entries(settings)
@@ -179,120 +175,13 @@ export const formatRowSettings = (settings: Settings) =>
 
 /**
  * Formats a value for a table or a sentence. Only an update rule that the user has written can have
- * several lines.
+ * several lines, and is shown by its name if it has one.
  */
 export const formatRowValue = (value: string | number | boolean): string =>
-  typeof value === 'string' && value.includes('\n') ? formatRuleInOneLine(value) : String(value)
-
-/** The table that is printed at the end of a sweep. */
-export function formatSweepTable(table: TableRow[]): string {
-  const settingNames = listSettingNames(table)
-  const isTuned = table.some(({ tuned }) => tuned)
-  const averagedTitle = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
-  const hasPersonalization = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
-  const header = [
-    ...settingNames,
-    ...(isTuned ? ['tuned'] : []),
-    'runs',
-    averagedTitle,
-    "workers' mean",
-    ...(hasPersonalization ? ['personalized'] : []),
-    'MB sent',
-  ]
-  const cells = table.map(
-    ({
-      settings,
-      tuned,
-      finished,
-      failed,
-      accuracy,
-      localAccuracy,
-      r2,
-      localR2,
-      personalizedAccuracy = null,
-      sentBytes,
-    }) => [
-      ...settingNames.map((name) => formatRowValue(settings[name] ?? '')),
-      ...(isTuned ? [tuned ? formatRowSettings(tuned) : '-'] : []),
-      `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
-      formatEstimate(r2 ?? accuracy),
-      formatEstimate(localR2 ?? localAccuracy),
-      ...(hasPersonalization ? [formatEstimate(personalizedAccuracy)] : []),
-      sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
-    ],
-  )
-  return formatMarkdownTable(header, cells)
-}
+  typeof value === 'string' && value.includes('\n')
+    ? readRuleName(value).trim() || formatRuleInOneLine(value)
+    : String(value)
 
 export const listSettingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
   ...new Set(table.flatMap(({ settings }) => Object.keys(settings))),
 ]
-
-/** The table as CSV, with unrounded numbers and accuracies as fractions. */
-export function formatTableCsv(table: TableRow[]): string {
-  return formatRecordsCsv(
-    table.map(
-      ({
-        settings,
-        tuned,
-        finished,
-        failed,
-        accuracy,
-        localAccuracy,
-        r2,
-        localR2,
-        personalizedAccuracy,
-        sentBytes,
-      }) => ({
-        ...settings,
-        ...Object.fromEntries(
-          Object.entries(tuned ?? {}).map(([name, value]) => [`tuned ${name}`, value]),
-        ),
-        finished,
-        failed,
-        accuracy: accuracy?.mean,
-        low: accuracy?.interval?.[0],
-        high: accuracy?.interval?.[1],
-        localAccuracy: localAccuracy?.mean,
-        localLow: localAccuracy?.interval?.[0],
-        localHigh: localAccuracy?.interval?.[1],
-        sentBytes,
-        ...(r2 && {
-          r2: r2.mean,
-          r2Low: r2.interval?.[0],
-          r2High: r2.interval?.[1],
-          localR2: localR2?.mean,
-        }),
-        ...(personalizedAccuracy && { personalizedAccuracy: personalizedAccuracy.mean }),
-      }),
-    ),
-  )
-}
-
-/** All runs as CSV, including trials. */
-export function formatRunsCsv(records: readonly RunRecord[]): string {
-  return formatRecordsCsv(
-    records.map(
-      ({ key, purpose, settings, status, accuracy, r2, sentBytes, steps, seconds, machine }) => ({
-        key,
-        purpose,
-        ...settings,
-        status,
-        accuracy: accuracy?.averaged,
-        localAccuracy: accuracy?.mean,
-        worstAccuracy: accuracy?.worst,
-        payloadBytes: sentBytes?.payload,
-        framingBytes: sentBytes?.framing,
-        steps,
-        seconds,
-        machine,
-        ...(r2 && { r2: r2.averaged, localR2: r2.mean, worstR2: r2.worst }),
-      }),
-    ),
-  )
-}
-
-function formatRecordsCsv(rows: Record<string, unknown>[]): string {
-  const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
-  return formatCsv([names, ...rows.map((row) => names.map((name) => row[name]))], { lineEnd: '\n' })
-}

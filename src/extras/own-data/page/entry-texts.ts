@@ -4,6 +4,8 @@
  */
 export const entryTexts = {
   startPageButton: 'Teach it your pictures',
+  missedTarget:
+    'Nothing was added. Drop pictures on the card of their class, and a folder on the box for folders.',
   images: {
     title: 'Teach it together',
     buttonLabel: 'Bring your own pictures',

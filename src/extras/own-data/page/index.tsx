@@ -11,6 +11,7 @@ import { isEmbedded, pageTexts } from '../../../app/api/base.ts'
 import { ModelItem } from '../../../app/api/dashboard.ts'
 import type { PageExtra, PageState } from '../../../app/api/lab.ts'
 import {
+  addToLog,
   getShownOutcome,
   isUserDataScreen,
   lazyExport,
@@ -175,9 +176,12 @@ export const ownDataPage: PageExtra = {
   },
   /** A dropped file goes to the handler with the highest `priority` that accepts it. */
   fileTypes: [
-    // “Teach it together” accepts images only on the card of a class. Dropped elsewhere, they are
-    // ignored.
-    { priority: 100, accepts: (_, { screen }) => screen === 'teach', open() {} },
+    // “Teach it together” has targets of its own, so only files that have missed them get here.
+    {
+      priority: 100,
+      accepts: (_, { screen }) => screen === 'teach',
+      open: () => addToLog('warning', entryTexts.missedTarget),
+    },
     {
       priority: 90,
       accepts: ([{ name }], { screen }) => screen === 'table' && /\.safetensors$/i.test(name),

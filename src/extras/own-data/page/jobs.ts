@@ -14,6 +14,7 @@ import type { Table } from '../tables/table.ts'
 import { continueText, type SamplingOptions } from '../text/continue-text.ts'
 import { measureExposure } from '../text/exposure.ts'
 import { groupIntoWords } from '../text/generated-words.ts'
+import { decodeImages } from './images/decode-images.ts'
 
 /** A request to generate text. `beginning` is the prompt. */
 export interface GenerationRequest extends SamplingOptions {
@@ -32,6 +33,7 @@ let embed: Embed
 
 export const jobs = {
   compareAloneAndTogether,
+  decodeImages,
 
   async readTables(
     files: readonly File[],

@@ -27,14 +27,16 @@ export function cropAndScaleImage(pixels: Pixels, [side, , channels]: ImageShape
     reducedSide < side
       ? resizeBicubic(reducedColors, [reducedSide, reducedSide, 3], side)
       : reducedColors
-  // Gray is the luma of ITU-R BT.601.
-  const getValue = (i: number) =>
-    channels === 1
-      ? 0.299 * colors[3 * i] + 0.587 * colors[3 * i + 1] + 0.114 * colors[3 * i + 2]
-      : colors[i]
-  return new Uint8Array(side * side * channels).map((_, i) =>
-    Math.max(0, Math.min(255, Math.round(getValue(i)))),
-  )
+  const bytes = new Uint8Array(side * side * channels)
+  for (let i = 0; i < bytes.length; i++) {
+    // Gray is the luma of ITU-R BT.601.
+    const value =
+      channels === 1
+        ? 0.299 * colors[3 * i] + 0.587 * colors[3 * i + 1] + 0.114 * colors[3 * i + 2]
+        : colors[i]
+    bytes[i] = Math.max(0, Math.min(255, Math.round(value)))
+  }
+  return bytes
 }
 
 /** An image whose colors all differ less than this from its background is as good as empty. */
@@ -100,7 +102,8 @@ function downscaleByArea(pixels: Pixels, side: number): Float64Array {
       sums[targetOffset + 3 * side] += (side - overlaps[y]) * rowSums[i]
     }
   }
-  return sums.subarray(0, 3 * side * side).map((total) => total / (255 * sourceSide * sourceSide))
+  for (let i = 0; i < sums.length; i++) sums[i] /= 255 * sourceSide * sourceSide
+  return sums.subarray(0, 3 * side * side)
 }
 
 /**

@@ -5,9 +5,10 @@
 
 import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { type Estimate, estimateMean, formatEstimate } from '../../sweep/table.ts'
+import { type Estimate, estimateMean } from '../../sweep/table.ts'
 import { formatRoughDuration } from '../sweep/estimate.ts'
 import type { Claim, PublishedRow } from './claim.ts'
+import { formatEstimate } from './text.ts'
 
 /** A published row, and our runs of the same settings. */
 export interface BenchmarkRow {

@@ -5,11 +5,20 @@
  */
 
 import { sum } from '../../../../engine/index.ts'
+import type { Estimate } from '../../sweep/table.ts'
 import type { Claim, Comparison, SpeedupTest, Verdict } from './claim.ts'
 import type { MeasuredSpeedup } from './speedup.ts'
 import type { ComparisonResult, Difference } from './verdict.ts'
 
 const formatSigned = (points: number) => `${points < 0 ? '-' : '+'}${Math.abs(points).toFixed(1)}`
+
+/** A mean with its confidence interval: `54.3 % [52.1, 56.5]` */
+export function formatEstimate(estimate: Estimate | null): string {
+  if (!estimate) return '-'
+  const formatAsPercent = (fraction: number) => (100 * fraction).toFixed(1)
+  const { mean, interval } = estimate
+  return `${formatAsPercent(mean)} %${interval ? ` [${interval.map(formatAsPercent).join(', ')}]` : ''}`
+}
 
 export const computePublishedDifference = ({ plus, minus }: NonNullable<Comparison['published']>) =>
   sum(plus) - sum(minus)

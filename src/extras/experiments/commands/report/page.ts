@@ -4,7 +4,7 @@
  * trial, which tunes a setting, or a result.
  */
 
-import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
+import type { RunConfig } from '../../../../engine/index.ts'
 import {
   formatMarkdownTable,
   getFieldValue,
@@ -21,17 +21,11 @@ import {
 } from '../../figures/methods.ts'
 import { migrateRunKeys } from '../../sweep/former-keys.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
-import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import {
-  formatEstimate,
-  formatRowSettings,
-  formatRowValue,
-  listSettingNames,
-  type TableRow,
-} from '../../sweep/table.ts'
+import { formatRowValue, listSettingNames } from '../../sweep/table.ts'
 import { listPossibleRuns } from '../../sweep/tuning.ts'
-import { type Claim, planClaim, type RowSelector, scales } from '../paper/claim.ts'
+import { formatFullTable } from '../../table/text.ts'
+import { type Claim, planClaim, scales } from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
 import { BENCHMARK_HEADER, formatBenchmarkCells, listBenchmarkRows } from '../paper/published.ts'
 import type { MeasuredSpeedup } from '../paper/speedup.ts'
@@ -42,7 +36,7 @@ import {
   formatVerdict,
   nameSpeedupTest,
 } from '../paper/text.ts'
-import { type ClaimResults, computePairedDifference, evaluateClaim } from '../paper/verdict.ts'
+import { type ClaimResults, evaluateClaim } from '../paper/verdict.ts'
 import { drawDifferences } from './drawings.ts'
 
 export interface ReportedSweep {
@@ -62,16 +56,9 @@ interface Section extends ClaimResults {
   sweep: ReportedSweep
 }
 
-/**
- * Lists the rows that have results, as methods for a figure. Summaries of earlier releases lack the
- * settings, which are then read from the folders of the runs.
- */
+/** Lists the rows that have results, as methods for a figure. */
 export const listReportedMethods = ({ summary, configs }: ReportedSweep): Method[] =>
-  listSweepMethods(summary).flatMap((method) =>
-    method.runs.length === 0
-      ? []
-      : { ...method, config: method.config ?? configs.get(method.runs[0].key) ?? null },
-  )
+  listSweepMethods(summary, configs).filter(({ runs }) => runs.length > 0)
 
 /**
  * Builds a page of results in Markdown, and its figures, by file name.
@@ -202,11 +189,6 @@ function formatClaims(sections: readonly Section[]): string {
   return `## Claims of the papers\n\n${formatMarkdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${VERDICT_EXPLANATION}`
 }
 
-/** Marks accuracies of workers that have trained alone since their last exchange. */
-const MID_ROUND_MARK = ' *'
-const MID_ROUND_NOTE =
-  '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their local models are usually worse than right after one.'
-
 function formatSection(
   { title, claim, comparisonResults, speedups, curves, sweep }: Section,
   figurePath: string,
@@ -214,7 +196,6 @@ function formatSection(
 ): string {
   const { summary, configs } = sweep
   const { status, runs, runCount, table } = summary
-  const [header, cells] = includesRows ? buildRowTable(sweep) : [[], []]
   const comparisons = comparisonResults.map((outcome) => [
     outcome.comparison.statement,
     formatVerdict(outcome.verdict, claim),
@@ -232,8 +213,7 @@ function formatSection(
     paragraphs.push(`![Differences of accuracy](${figurePath})`)
   }
   if (curves) paragraphs.push(`![${curves.figure.title}](${figurePath})`, curves.caption)
-  if (includesRows) paragraphs.push(formatMarkdownTable(header, cells))
-  if (cells.flat().some((cell) => cell.endsWith(MID_ROUND_MARK))) paragraphs.push(MID_ROUND_NOTE)
+  if (includesRows) paragraphs.push(formatFullTable(listSweepMethods(summary, configs)))
   if (configs.size > 0)
     paragraphs.push(
       `All runs: ${describeSharedSettings([...configs.values()], listSettingNames(table))}.`,
@@ -252,77 +232,6 @@ function tabulateSpeedups(speedups: readonly MeasuredSpeedup[]): string {
   ])
   const header = ['runs', 'verdict', 'speedup', 'target loss', 'seeds', 'seeds that miss it']
   return formatMarkdownTable(header, rows)
-}
-
-function buildRowTable({
-  summary: { table, runs },
-  configs,
-}: ReportedSweep): [string[], string[][]] {
-  const settingNames = listSettingNames(table)
-  const isTuned = table.some(({ tuned }) => tuned)
-  const bestRow = table.reduce((bestRow, row) =>
-    (row.accuracy?.mean ?? 0) > (bestRow.accuracy?.mean ?? 0) ? row : bestRow,
-  )
-  // A setting that the row lacks becomes `undefined`, which distinguishes it from rows that have
-  // it. Tuned settings are left out, since they differ between the row's trials.
-  const toRowSelector = ({ settings, tuned }: TableRow): RowSelector =>
-    Object.fromEntries(
-      settingNames
-        .filter((name) => !(tuned && Object.hasOwn(tuned, name)))
-        .map((name) => [name, settings[name]]),
-    )
-  const endsMidRound = (row: TableRow) =>
-    runs.some(({ key, settings }) => {
-      const config = matchesRow(settings, toRowSelector(row)) && configs.get(key)
-      return config && config.steps % stepsPerRound(config) !== 0
-    })
-  const header = [
-    ...settingNames,
-    ...(isTuned ? ['chosen, of'] : []),
-    'runs',
-    'averaged model',
-    'to the best, points',
-    "workers' local models",
-    'MB sent',
-  ]
-  const cells = table.map((row) => [
-    ...settingNames.map((name) => formatRowValue(row.settings[name] ?? '')),
-    ...(isTuned ? [describeTuning(row, toRowSelector(row), runs)] : []),
-    `${row.finished}${row.failed > 0 ? `, ${row.failed} failed` : ''}`,
-    formatEstimate(row.accuracy),
-    row === bestRow
-      ? ''
-      : formatDifference(
-          computePairedDifference(
-            { plus: [toRowSelector(row)], minus: [toRowSelector(bestRow)] },
-            runs,
-          ),
-        ),
-    `${formatEstimate(row.localAccuracy)}${endsMidRound(row) ? MID_ROUND_MARK : ''}`,
-    row.sentBytes === null ? '-' : (row.sentBytes / 1e6).toFixed(1),
-  ])
-  return [header, cells]
-}
-
-/**
- * The tuned settings of a row, and all values that were tried: `learningRate 0.01, of 0.005, 0.01`
- */
-function describeTuning(
-  { tuned }: TableRow,
-  selector: RowSelector,
-  runs: SweepSummary['runs'],
-): string {
-  if (!tuned) return '-'
-  const trials = runs.filter(
-    ({ purpose, settings: trialSettings }) =>
-      purpose === 'trial' && matchesRow(trialSettings, selector),
-  )
-  const triedValues = trials.map(({ settings: trialSettings }) =>
-    Object.keys(tuned)
-      .map((name) => formatRowValue(trialSettings[name]))
-      .join(' and '),
-  )
-  return `${formatRowSettings(tuned)}, of ${triedValues.join(', ')}`
 }
 
 /** The settings that all runs share, except those with their default value. */

@@ -17,11 +17,13 @@ import { projectCommand, projectFolder } from '../../../../cli/system/paths.ts'
 import { writeOutput } from '../../../../cli/system/write-output.ts'
 import { buildAveragedCurve } from '../../../../cluster/index.ts'
 import { logIgnored, sum } from '../../../../engine/index.ts'
+import { listSweepMethods } from '../../figures/methods.ts'
 import { buildSweepNotebook } from '../../figures/notebook.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { CurvePoint, SweepSummary } from '../../sweep/sweep-summary.ts'
-import { buildSweepTable, formatRunsCsv, formatTableCsv, toRunResults } from '../../sweep/table.ts'
+import { buildSweepTable, toRunResults } from '../../sweep/table.ts'
 import { countRuns, listNeededRuns, type NeededRun, type RunRecord } from '../../sweep/tuning.ts'
+import { formatRunsCsv, formatTableCsv } from '../../table/csv.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { SweepForecast } from './forecast.ts'
 import type { JobState, Machine, SweepQueue } from './queue.ts'
@@ -240,7 +242,7 @@ class Collector {
     const { folder } = this.options
     const startMs = performance.now()
     await writeSweepFile(folder, 'summary.json', formatJsonFile(summary))
-    await writeSweepFile(folder, 'summary.csv', formatTableCsv(summary.table))
+    await writeSweepFile(folder, 'summary.csv', formatTableCsv(listSweepMethods(summary)))
     await writeSweepFile(folder, 'runs.csv', formatRunsCsv(summary.runs))
     const notebook =
       summary.status === 'finished' &&
@@ -272,11 +274,7 @@ async function readFinishedResults(
 
 async function readCurve(folder: string): Promise<CurvePoint[]> {
   const evaluations = await readRunEvaluations(path.join(folder, 'metrics.jsonl'))
-  const curve = buildAveragedCurve(
-    evaluations,
-    (seconds) => Math.max(...seconds),
-    MAX_STORED_CURVE_POINTS,
-  )
+  const curve = buildAveragedCurve(evaluations, [], MAX_STORED_CURVE_POINTS)
   return curve.map((point) => {
     const workers = evaluations.filter(({ step }) => step === point.step)
     const localAccuracy = sum(workers.map(({ accuracy }) => accuracy)) / workers.length

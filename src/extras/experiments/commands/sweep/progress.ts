@@ -2,8 +2,9 @@ import { createProgressLine } from '../../../../cli/system/progress.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { findRunRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { formatEstimate, formatRowSettings } from '../../sweep/table.ts'
+import { formatRowSettings } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
+import { formatSpread, getScore } from '../../table/columns.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -29,7 +30,7 @@ export class SweepProgress {
     )
   }
 
-  reportRun(record: RunRecord, { table }: SweepSummary, { rows }: SweepPlan): void {
+  reportRun(record: RunRecord, { table, runs }: SweepSummary, { rows }: SweepPlan): void {
     const { settings, purpose, seconds, machine } = record
     // A trial, which is a run that tunes a setting, shows the score by which trials are compared.
     const trialScore =
@@ -39,10 +40,20 @@ export class SweepProgress {
       `${formatRowSettings(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`,
     )
     const row = findRunRow(settings, table)
-    if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)
-      this.print(
-        `${formatRowSettings(row.settings)}: ${formatEstimate(row.r2 ?? row.accuracy)} over ${row.finished} runs`,
-      )
+    if (
+      purpose !== 'result' ||
+      !row ||
+      row.planned === 1 ||
+      row.finished + row.failed < row.planned
+    )
+      return
+    const percentages = runs
+      .filter((run) => run.purpose === 'result' && findRunRow(run.settings, table) === row)
+      .flatMap((run) => getScore(run) ?? [])
+      .map((score) => 100 * score)
+    this.print(
+      `${formatRowSettings(row.settings)}: ${formatSpread(percentages)} % over ${row.finished} runs`,
+    )
   }
 
   print(message: string): void {

@@ -1,4 +1,5 @@
-import { readNamedFiles } from '../../../../cli/flags/named-files.ts'
+import path from 'node:path'
+import { readNamedFiles, readRuleFile } from '../../../../cli/flags/named-files.ts'
 import { readTextFile } from '../../../../cli/system/read-files.ts'
 import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import { importOnnxFile } from '../../../models/commands/read-onnx.ts'
@@ -17,6 +18,7 @@ export async function readSweepFile(file: string): Promise<SweepFile> {
   const sweep = readSweep(file, text)
   const axisEntries = [...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)
   for (const entry of [...sweep.base, ...axisEntries]) {
+    entry.draft = await readRuleFile(entry.draft, entry.place, path.dirname(file))
     // An entry's draft is its settings as text. Where a setting names a file, the draft gets the
     // file's content, and `written` keeps the name.
     const draft = await readNamedFiles(entry.draft, () => entry.place)

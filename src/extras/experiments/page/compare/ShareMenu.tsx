@@ -1,12 +1,12 @@
 /*
- * The menu that shares a comparison: as a link, a page, a table, a sweep file or TensorBoard
+ * The menu that shares a comparison: as a link, a page, a sweep file or TensorBoard
  * events.
  */
 
 import { Button, Menu } from '@mantine/core'
 import { Share2Icon } from 'lucide-react'
 import { buildRunFileName, downloadFile } from '../../../../app/api/base.ts'
-import { exportTexts, saveCsvTable } from '../../../../app/api/dashboard.ts'
+import { exportTexts } from '../../../../app/api/dashboard.ts'
 import { addToLog, loadMetrics } from '../../../../app/api/lab.ts'
 import { saveTensorBoard } from '../../../../app/api/records.ts'
 import { CopyButton } from '../../../../app/api/widgets.ts'
@@ -15,17 +15,17 @@ import { escapeText, renderSvg } from '../../figures/drawing.ts'
 import { drawFigure } from '../../figures/figure.ts'
 import { buildMethodFigure, nameMethod } from '../../figures/methods.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
+import { listColumns } from '../../table/columns.ts'
+import { METHOD_TITLE } from '../../table/text.ts'
 import { renderFigure, renderPage, renderTextTable } from '../report/html.ts'
 import {
   chooseDefaultTarget,
   describeSharedConfig,
   describeWinner,
-  getRowScore,
   MAX_DRAWN_CURVES,
   type SweepCurve,
   warnOfUnequalConditions,
 } from '../results/curves.ts'
-import { listColumns } from '../results/SweepTable.tsx'
 import { buildResultsLink, MAX_CHAT_LINK_LENGTH, MAX_LINK_LENGTH } from './reported.ts'
 import type { StoredRecord } from './results.ts'
 import { buildComparisonLink, type Comparison } from './store.ts'
@@ -92,12 +92,6 @@ function ShareItems({ comparison, name, curves, shownRuns, localRuns }: Props) {
       >
         {words.savePage}
       </Menu.Item>
-      <Menu.Item
-        disabled={shownRuns.length === 0}
-        onClick={() => saveCsvTable(fileName, buildCsvRows(curves))}
-      >
-        {words.saveTable}
-      </Menu.Item>
       <Menu.Item onClick={() => downloadFile(`${fileName}.yaml`, new Blob([comparison.text]))}>
         {words.saveFile}
       </Menu.Item>
@@ -108,37 +102,12 @@ function ShareItems({ comparison, name, curves, shownRuns, localRuns }: Props) {
   )
 }
 
-/**
- * Returns a header and a row for each curve. `low` and `high` are the ends of the score's
- * confidence interval.
- */
-const buildCsvRows = (curves: readonly SweepCurve[]) => [
-  [
-    'name',
-    'seeds',
-    curves.some(({ row }) => row.r2) ? 'r2' : 'accuracy',
-    'low',
-    'high',
-    'localAccuracy',
-    curves[0].method.isPerWorker ? 'bytesPerWorker' : 'sentBytes',
-  ],
-  ...curves.map(({ method, row }) => {
-    const { mean, interval } = getRowScore(row) ?? {}
-    return [
-      method.name,
-      row.finished,
-      mean,
-      interval?.[0],
-      interval?.[1],
-      row.localAccuracy?.mean,
-      row.sentBytes,
-    ]
-  }),
-]
-
 /** Builds a single HTML file without scripts, with a link back to the lab. */
 function buildSharePage(name: string, curves: readonly SweepCurve[], link: string): string {
-  const columns = listColumns(curves, chooseDefaultTarget(curves))
+  const columns = listColumns(
+    curves.map(({ method }) => method),
+    chooseDefaultTarget(curves) / 100,
+  )
   const methods = curves
     .flatMap(({ method }) => (method.runs.length > 0 ? method : []))
     .slice(0, MAX_DRAWN_CURVES)
@@ -163,8 +132,8 @@ function buildSharePage(name: string, curves: readonly SweepCurve[], link: strin
     `<p><a href="${escapeText(link)}">${words.runAgain}</a></p>`,
     `<div class="charts">${figures.join('')}</div>`,
     renderTextTable(
-      columns.map(({ title }) => title),
-      curves.map((curve) => columns.map(({ cell }) => cell(curve))),
+      [METHOD_TITLE, ...columns.map(({ title }) => title)],
+      curves.map(({ method }) => [method.name, ...columns.map(({ format }) => format(method))]),
     ),
   ]
   return renderPage(name, htmlParts.join('\n'))

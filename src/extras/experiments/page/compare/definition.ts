@@ -8,8 +8,10 @@ import {
   ConfigError,
   findUserData,
   isImported,
+  isLengthSetting,
   isSettingKept,
   LabError,
+  lengthSettings,
   type RunConfig,
   readNumberInRange,
 } from '../../../../engine/index.ts'
@@ -59,8 +61,10 @@ export function writeComparisonSweep(
     config.testImages <= MAX_TEST_IMAGES_FOR_FULL_CURVES && config.evaluateEvery > 0
       ? { ...config, evaluateAveraged: 'always' }
       : config
-  // Steps and epochs exclude each other, so varying one removes the other.
-  const conflictingPaths = { steps: ['epochs'], epochs: ['steps'] }[path] ?? []
+  // A length has one unit, so varying it removes the others.
+  const conflictingPaths = isLengthSetting(path)
+    ? lengthSettings.filter((name) => name !== path)
+    : []
   const chosenDraft = removeDraftFields(
     findMinimalDraft(configWithFullCurves, { frontEnd: 'sweep' }),
     'seed',

@@ -14,13 +14,13 @@ import {
   runLineStyles,
 } from '../../../../app/api/records.ts'
 import { buildAveragedCurve, summarizeRun } from '../../../../cluster/index.ts'
-import { findUserData, type RunConfig, usesClientSampling } from '../../../../engine/index.ts'
-import { averageOverSeeds } from '../../figures/methods.ts'
+import { findUserData, type RunConfig } from '../../../../engine/index.ts'
+import { withBytesPerWorker } from '../../figures/methods.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { computeRunKey } from '../../sweep/run-key.ts'
 import { buildSweepTable, toRunResults } from '../../sweep/table.ts'
 import { listNeededRuns, type RunRecord } from '../../sweep/tuning.ts'
-import { buildSweepCurves, type SweepCurve } from '../results/curves.ts'
+import { buildSweepCurves, type SweepCurve, toSweepCurve } from '../results/curves.ts'
 import { countPlanTabs } from './definition.ts'
 import { indexPlannedRuns } from './reported.ts'
 
@@ -45,7 +45,7 @@ async function readOutcome(run: ArchivedRun): Promise<Outcome> {
   const summary = summarizeRun({ ...run, run: run.id }, run.end, metrics.lastEvents())
   const results = toRunResults(
     summary,
-    buildAveragedCurve(metrics.evaluationEvents(), (seconds) => Math.max(...seconds)),
+    buildAveragedCurve(metrics.evaluationEvents(), metrics.lastSteps()),
   )
   if (hasDiverged(run))
     return {
@@ -118,35 +118,10 @@ export function buildPlanCurves(
   const names = nameByDifferences(
     nonControlRows.map(({ candidates }) => candidates[0].runs[0].config),
   )
-  return toBytesPerWorker(
-    curves.map((curve, i) => ({
-      ...curve,
-      method: {
-        ...curve.method,
-        name: names[nonControlRows.indexOf(plan.rows[i])] ?? curve.method.name,
-      },
-    })),
-  )
-}
-
-/**
- * Converts the curves to the bytes of one worker, as the charts and the list of runs count them.
- * Curves with client sampling keep the bytes that all clients would send to a server.
- */
-function toBytesPerWorker(curves: SweepCurve[]): SweepCurve[] {
-  if (curves.some(({ method: { config } }) => config && usesClientSampling(config))) return curves
-  return curves.map(({ rank: rowIndex, row, method }) => {
-    const workers = method.config?.workers ?? 1
-    const runs = method.runs.map((run) => ({
-      ...run,
-      curve: run.curve.map((point) => ({ ...point, sentBytes: point.sentBytes / workers })),
-    }))
-    return {
-      rank: rowIndex,
-      row: { ...row, sentBytes: row.sentBytes && row.sentBytes / workers },
-      method: { ...method, runs, isPerWorker: true },
-      points: averageOverSeeds(runs),
-    }
+  return curves.map(({ method, rank }) => {
+    // A name that the file gives a row stays.
+    const name = !('name' in method.row.settings) && names[nonControlRows.indexOf(plan.rows[rank])]
+    return toSweepCurve({ ...method, name: name || method.name }, rank)
   })
 }
 
@@ -218,7 +193,7 @@ export async function buildManualRunCurves(
   const differingFields = listDifferingFields(configs).filter(
     ({ values }) => new Set(values.filter(Boolean)).size > 1,
   )
-  const curves = rows.map((records, rowIndex) => {
+  const methods = rows.map((records, rowIndex) => {
     const [{ run }] = records
     const runs = records.map((record) => ({ ...record, config: record.run.config }))
     const settings = Object.fromEntries(
@@ -229,12 +204,7 @@ export async function buildManualRunCurves(
       new Map(records.map((record) => [record.key, record])),
     )
     const finishedRecords = records.filter(({ status }) => status === 'finished')
-    return {
-      rank: rowIndex,
-      row,
-      method: { name: names[rowIndex], config: run.config, runs: finishedRecords },
-      points: averageOverSeeds(finishedRecords),
-    }
+    return { name: names[rowIndex], config: run.config, runs: finishedRecords, row, trials: [] }
   })
-  return toBytesPerWorker(curves)
+  return withBytesPerWorker(methods).map(toSweepCurve)
 }

@@ -37,7 +37,6 @@ export const comparisonTexts = {
   tooLong: 'These results are too long for a link. The page has all of them.',
   longForChats: 'Some chats cut a link as long as this one. The saved page is safer.',
   savePage: 'Save as page (.html)',
-  saveTable: 'Save the table (.csv)',
   reported: 'These are results that somebody has reported. They were not computed here.',
   repeated: 'These are this browser’s own results.',
   doneHereSuffix: ' here',

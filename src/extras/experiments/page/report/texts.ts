@@ -15,8 +15,8 @@ export const reportTexts = {
   download: (size: string) => `Download all metrics (JSON Lines, ${size})`,
   facts: {
     consensus: 'Consensus distance',
-    sent: 'Sent per worker',
-    sentByAll: 'Sent by all',
+    sent: 'Upload per worker',
+    sentByAll: 'Upload of all workers',
     rcc: 'Relative communication cost',
     epsilon: chartTexts.epsilon,
     steps: 'Steps per worker',

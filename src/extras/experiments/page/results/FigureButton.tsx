@@ -26,7 +26,7 @@ const texts = {
   axes: {
     steps: 'Steps',
     epochs: 'Epochs',
-    megabytes: 'MB sent',
+    megabytes: 'Upload',
     seconds: 'Seconds',
   } satisfies Record<FigureAxisName, string>,
   width: 'Width',

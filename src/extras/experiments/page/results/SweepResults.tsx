@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { matchesSearch } from '../../../../app/api/base.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { readNumberInRange } from '../../../../engine/index.ts'
+import { listColumns } from '../../table/columns.ts'
 import {
   chooseDefaultTarget,
   describeSharedConfig,
@@ -11,8 +12,9 @@ import {
   sortItems,
   warnOfUnequalConditions,
 } from './curves.ts'
+import { SaveTableMenu } from './SaveTableMenu.tsx'
 import { SweepPlots } from './SweepPlots.tsx'
-import { listColumns, SweepTable } from './SweepTable.tsx'
+import { SweepTable } from './SweepTable.tsx'
 import { resultTexts as texts } from './texts.ts'
 
 /**
@@ -35,9 +37,13 @@ export function SweepResults({
   const [targetText, setTargetText] = useState('')
   const { value: targetAccuracy } = readNumberInRange(targetText, { min: 0, max: 100 })
   const defaultTarget = chooseDefaultTarget(curves)
-  const columns = listColumns(curves, targetAccuracy ?? defaultTarget)
-  // Other results may not have the column by which the table was sorted.
-  const { sortBy } = columns.find(({ key }) => key === sortOrder.column) ?? columns[0]
+  const hasResults = curves.some(({ row }) => row.finished > 0)
+  const columns = listColumns(
+    curves.map(({ method }) => method),
+    hasResults ? (targetAccuracy ?? defaultTarget) / 100 : null,
+  )
+  const sortColumn = columns.find(({ key }) => key === sortOrder.column)
+  const sortBy = ({ method, rank }: SweepCurve) => (sortColumn ? sortColumn.getValue(method) : rank)
   const matchingCurves = curves.filter(({ method, row }) =>
     matchesSearch(`${method.name} ${Object.values(row.settings).join(' ')}`, filter),
   )
@@ -86,7 +92,18 @@ export function SweepResults({
       <Card
         title={texts.table}
         help={texts.tableHelp}
-        legend={showsFilterFields ? filterFields : showFiltersButton}
+        legend={
+          <Group gap={8} align="start">
+            {showsFilterFields ? filterFields : showFiltersButton}
+            {hasResults && (
+              <SaveTableMenu
+                name={name}
+                methods={sortedCurves.map(({ method }) => method)}
+                chosenTarget={targetAccuracy === null ? null : targetAccuracy / 100}
+              />
+            )}
+          </Group>
+        }
         empty={sortedCurves.length === 0 && texts.noRows}
       >
         <SweepTable

@@ -1,139 +1,18 @@
 /*
  * The table of a comparison: a row for each combination of settings, with means over its seeds. Its
- * marks are the legend of the plots. Each row comes from a `SweepCurve`, whose `row` has the
- * summary of the results, and whose `method` has the name, the configuration and the runs.
+ * marks are the legend of the plots.
  */
 
-import { formatBits, formatDuration, formatPercent } from '../../../../app/api/base.ts'
 import { Marker } from '../../../../app/api/widgets.ts'
-import { bitsPerCharacter, computeMean, isText } from '../../../../engine/index.ts'
-import { getAxisLabel } from '../../figures/methods.ts'
-import { formatRowSettings, listSettingNames } from '../../sweep/table.ts'
-import type { RunRecord } from '../../sweep/tuning.ts'
+import type { Column } from '../../table/columns.ts'
+import { METHOD_TITLE } from '../../table/text.ts'
 import { CopyCommand } from './CopyCommand.tsx'
-import { getRowScore, type SortValue, type SweepCurve } from './curves.ts'
+import type { SweepCurve } from './curves.ts'
 import { resultTexts as texts } from './texts.ts'
 import './sweep-table.css'
 
-interface Column {
-  key: string
-  title: string
-  sortBy(curve: SweepCurve): SortValue
-  cell(curve: SweepCurve): string
-}
-
-function defineColumn<Value extends SortValue>(
-  key: string,
-  title: string,
-  sortBy: (curve: SweepCurve) => Value,
-  format: (value: NonNullable<Value>) => string = String,
-  missingText = '–',
-): Column {
-  const cell = (curve: SweepCurve) => {
-    const value = sortBy(curve)
-    if (value !== null && value !== undefined) return format(value)
-    return curve.row.finished > 0 ? missingText : '–'
-  }
-  return { key, title, sortBy, cell }
-}
-
-const formatMegabytes = (bytes: number) => (bytes / 1e6).toFixed(1)
-
-/**
- * Lists the columns: the row's name, its results, and the settings that differ.
- * @param targetPercent an accuracy in percent; columns say what it took to reach it
- */
-export function listColumns(curves: readonly SweepCurve[], targetPercent: number): Column[] {
-  const { columns } = texts
-  const rows = curves.map(({ row }) => row)
-  const differingSettings = listSettingNames(rows).filter((name) => name !== 'control')
-  const hasResults = rows.some(({ finished }) => finished > 0)
-  const findTargetPoint = ({ points }: SweepCurve) =>
-    points.find(({ mean }) => 100 * mean >= targetPercent - 1e-9)
-  const learnsText = ({ method: { config } }: SweepCurve) =>
-    config !== null && isText(config.dataset)
-  const averageOverRuns = (
-    { method: { runs } }: SweepCurve,
-    getValue: (run: RunRecord) => number,
-  ) => (runs.length > 0 ? computeMean(runs.map(getValue)) : null)
-  const getFinalBits = ({ curve }: RunRecord) =>
-    bitsPerCharacter(curve.at(-1)?.loss ?? Number.POSITIVE_INFINITY)
-  return [
-    {
-      ...defineColumn('row', columns.row, ({ rank }) => rank),
-      cell: ({ method }: SweepCurve) => method.name,
-    },
-    defineColumn(
-      'accuracy',
-      rows.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy,
-      ({ row }) => getRowScore(row)?.mean,
-      formatPercent,
-    ),
-    {
-      ...defineColumn('interval', columns.interval, ({ row }) => getRowScore(row)?.interval?.[0]),
-      cell: ({ row }: SweepCurve) =>
-        getRowScore(row)
-          ?.interval?.map((end) => (100 * end).toFixed(1))
-          .join(' to ') ?? '–',
-    },
-    defineColumn(
-      'local',
-      columns.local,
-      ({ row }) => (row.localR2 ?? row.localAccuracy)?.mean,
-      formatPercent,
-    ),
-    curves.some(learnsText) &&
-      defineColumn(
-        'bits',
-        columns.bits,
-        (curve) => (learnsText(curve) ? averageOverRuns(curve, getFinalBits) : null),
-        formatBits,
-      ),
-    defineColumn(
-      'sent',
-      getAxisLabel(
-        'megabytes',
-        curves.map(({ method }) => method),
-      ),
-      ({ row }) => row.sentBytes,
-      formatMegabytes,
-    ),
-    defineColumn(
-      'time',
-      columns.time,
-      (curve) => averageOverRuns(curve, ({ seconds }) => seconds),
-      formatDuration,
-    ),
-    hasResults &&
-      defineColumn(
-        'bytes to',
-        columns.bytesTo(targetPercent),
-        (curve) => findTargetPoint(curve)?.sentBytes,
-        formatMegabytes,
-        texts.notReached,
-      ),
-    hasResults &&
-      defineColumn(
-        'time to',
-        columns.timeTo(targetPercent),
-        (curve) => findTargetPoint(curve)?.seconds,
-        formatDuration,
-        texts.notReached,
-      ),
-    {
-      ...defineColumn('runs', columns.runs, ({ row }) => row.finished),
-      cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
-    },
-    rows.some(({ tuned }) => tuned) &&
-      defineColumn('tuned', columns.tuned, ({ row }) => row.tuned && formatRowSettings(row.tuned)),
-    ...differingSettings.map((name) =>
-      defineColumn(`setting ${name}`, name, ({ row }) => row.settings[name]),
-    ),
-  ].filter((candidate) => candidate !== false)
-}
-
 /** For these columns, higher is better, so they are sorted in descending order first. */
-const highestFirstColumnKeys = new Set(['accuracy', 'interval', 'local'])
+const highestFirstColumnKeys = new Set(['accuracy', 'difference', 'local', 'personalized'])
 
 interface Order {
   column: string
@@ -155,7 +34,7 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
       <table>
         <thead>
           <tr>
-            {columns.map(({ key, title }) => {
+            {[{ key: 'row', title: METHOD_TITLE }, ...columns].map(({ key, title }) => {
               const isSorted = key === order.column
               const direction = order.descending ? 'descending' : 'ascending'
               const arrow = order.descending ? ' ▼' : ' ▲'
@@ -179,7 +58,7 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
               )
             })}
             <th scope="col" className="sweep-command" hidden={!onOrder}>
-              {texts.columns.command}
+              {texts.command.title}
             </th>
           </tr>
         </thead>
@@ -189,8 +68,8 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
               <th scope="row">
                 <Marker rank={curve.rank} color={curve.color} /> <bdi>{curve.method.name}</bdi>
               </th>
-              {columns.slice(1).map(({ key, cell }) => (
-                <td key={key}>{cell(curve)}</td>
+              {columns.map(({ key, format }) => (
+                <td key={key}>{format(curve.method)}</td>
               ))}
               <td className="sweep-command" hidden={!onOrder}>
                 <CopyCommand method={curve.method} />

@@ -15,10 +15,11 @@ import {
   listSweepMethods,
   type Method,
   type SeedsPoint,
+  type SweepMethod,
 } from '../../figures/methods.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { estimatePairedDifference } from '../../sweep/table.ts'
-import type { RunRecord } from '../../sweep/tuning.ts'
+import { findCommonTarget } from '../../table/columns.ts'
 
 export type SweepRow = SweepSummary['table'][number]
 
@@ -29,7 +30,7 @@ export type SweepRow = SweepSummary['table'][number]
 export interface SweepCurve {
   rank: number
   row: SweepRow
-  method: Method<RunRecord>
+  method: SweepMethod
   points: SeedsPoint[]
   /** default: the color for its rank */
   color?: string
@@ -41,12 +42,14 @@ export const MAX_DRAWN_CURVES = 12
 export type PlottedCurve = Pick<SweepCurve, 'rank' | 'points' | 'color'> & { method: Method }
 
 export const buildSweepCurves = (summary: Pick<SweepSummary, 'table' | 'runs'>): SweepCurve[] =>
-  listSweepMethods(summary).map((method, rank) => ({
-    rank,
-    row: summary.table[rank],
-    method,
-    points: averageOverSeeds(method.runs),
-  }))
+  listSweepMethods(summary).map(toSweepCurve)
+
+export const toSweepCurve = (method: SweepMethod, rank: number): SweepCurve => ({
+  rank,
+  row: method.row,
+  method,
+  points: averageOverSeeds(method.runs),
+})
 
 /**
  * Returns chart data with the curves in percent. Rows of the table may have been evaluated at
@@ -115,10 +118,12 @@ const sortBestFirst = (curves: readonly SweepCurve[]) =>
   )
 
 /**
- * Returns the default target in whole percent: the final accuracy that the better half of the rows
- * reach, and at least two of them.
+ * Returns the default target in percent: that of the runs, or else the final accuracy that the
+ * better half of the rows reach, and at least two of them.
  */
 export function chooseDefaultTarget(curves: readonly SweepCurve[]): number {
+  const target = findCommonTarget(curves.map(({ method }) => method))
+  if (target !== null) return Number((100 * target).toFixed(2))
   const sortedCurves = sortBestFirst(curves)
   return Math.floor(
     100 * (sortedCurves.at(Math.floor(sortedCurves.length / 2))?.row.accuracy?.mean ?? 0),
@@ -163,7 +168,8 @@ export function describeSharedConfig(curves: readonly SweepCurve[]): string | nu
 const valuesByCondition: Record<string, (config: RunConfig) => unknown[]> = {
   data: (run) => [run.dataset, run.trainImages, run.testImages, run.heldOutImages],
   shards: (run) => [run.partition, run.alpha, run.classesPerWorker, run.clients || run.workers],
-  length: (run) => (run.epochs > 0 ? [run.epochs] : [run.steps, run.batchSize]),
+  length: (run) =>
+    run.epochs > 0 || run.megabytes > 0 ? [run.epochs, run.megabytes] : [run.steps, run.batchSize],
 }
 
 export function warnOfUnequalConditions(curves: readonly SweepCurve[]): string | null {

@@ -3,22 +3,10 @@ export const resultTexts = {
   table: 'Table',
   rows: 'Results by row',
   tableHelp:
-    'A row for each combination of settings. Accuracies are on test images: the mean over the seeds, and its 95 % confidence interval. The target counts as reached at the first evaluation at which the mean has it. The charts draw the rows that come first.',
-  columns: {
-    row: 'What differs',
-    time: 'Time',
-    bits: 'Bits a character',
-    bytesTo: (target: number) => `MB to ${target} %`,
-    timeTo: (target: number) => `Time to ${target} %`,
-    tuned: 'Tuned',
-    accuracy: 'Averaged model',
-    r2: 'R² of the averaged model',
-    interval: '95 % interval',
-    local: 'Workers’ mean',
-    runs: 'Runs',
-    command: 'Command',
-  },
+    'A row for each combination of settings. Accuracies are those of the averaged model on test images: the mean over the seeds ± their standard deviation. The difference from the best row is paired by seed, and has its 95 % confidence interval. RCC, the relative communication cost, compares the values sent with those of uncompressed training through a server. A seed reaches the target at its first evaluation that has it. † marks runs that end in the middle of a round. The charts draw the rows that come first.',
+  saveTable: 'Save the table',
   command: {
+    title: 'Command',
     copy: (row: string) => `Copy as command: ${row}`,
     copied: 'Command copied',
     unknown:
@@ -28,10 +16,7 @@ export const resultTexts = {
   filter: 'Filter the rows',
   target: 'Target in %',
   wrongTarget: (typedText: string) => `Got “${typedText}”; allowed: 0 to 100`,
-  notReached: 'not reached',
   noRows: 'No row has all of these words.',
-  runs: (finished: number, planned: number, failed: number) =>
-    `${finished} of ${planned}${failed > 0 ? `, ${failed} failed` : ''}`,
   firstRows: (drawnCount: number, totalCount: number) =>
     drawnCount < totalCount ? `first ${drawnCount} of ${totalCount} rows` : '',
   curves: 'Accuracy of the averaged model',

@@ -65,6 +65,7 @@ export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked
   const dropzone = useDropzone({
     onDropAccepted: (files) => void readFiles(files),
     noClick: true,
+    noDragEventsBubbling: true,
     noKeyboard: true,
   })
   return (

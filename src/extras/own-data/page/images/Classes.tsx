@@ -210,6 +210,7 @@ function FolderDropZone() {
   const dropzone = useDropzone({
     onDropAccepted: (files) => void importFolder(files).catch(logIgnored('data', 'adding images')),
     disabled: progress !== null,
+    noDragEventsBubbling: true,
   })
   return (
     <>

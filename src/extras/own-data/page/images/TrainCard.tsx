@@ -132,7 +132,7 @@ function FineTuningOffer({ nextRun }: { nextRun: NextRun }) {
       run?.config.startFrom === 'backbone' &&
       isWorthFineTuning(
         countTrainingImages(room),
-        findLatestResult(metrics)?.accuracy.averaged ?? 1,
+        findLatestResult(metrics, run.config)?.accuracy.averaged ?? 1,
       ),
   )
   if (!mayGain || !nextRun.backbone.isAvailable || nextRun.openedModel || !nextRun.canStart)
@@ -203,7 +203,8 @@ function Outcome() {
   const metrics = useLab((state) => state.metrics)
   // The metrics are changed in place, so their version triggers the rendering.
   useLab((state) => state.metricsVersion)
-  const result = findLatestResult(metrics)
+  const runConfig = useLab(({ run }) => run?.config)
+  const result = runConfig && findLatestResult(metrics, runConfig)
   const accuracy = result?.accuracy.averaged ?? null
   // With differential privacy, each tab tests the model only on its own images.
   const isOwnTest = result?.tested?.averagedTestedBy !== undefined

@@ -3,9 +3,10 @@
 import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { getStoredImageShape, resizeStoredImage } from '../../images/own-images.ts'
+import { readImageFile } from './decode-images.ts'
 import { highResolutionByImage } from './embeddings.ts'
 import { matchFolderClasses } from './folder-classes.ts'
-import { expandZipFiles, readDroppedImages, readImageFile } from './image-files.ts'
+import { expandZipFiles, readDroppedImages } from './image-files.ts'
 import { captureImage } from './own-images.ts'
 import { captureModelImage } from './shrink.ts'
 

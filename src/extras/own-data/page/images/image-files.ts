@@ -8,15 +8,13 @@ import { decodeText, unpackZip } from '../../../../engine/index.ts'
 import {
   describeLeftOutFiles,
   describeTruncatedFiles,
-  HEIC_HEADER_BYTES,
-  isHeic,
   isSystemFile,
   type LeftOutFile,
 } from '../../images/image-folder.ts'
 import { isPossibleLabelFile, type SideFile } from '../../images/image-labels.ts'
-import { isMostlyMissing } from '../../images/own-images.ts'
 import { describeCropping } from '../../pipeline/scale.ts'
-import { captureImage } from './own-images.ts'
+import { inThread } from '../threads.ts'
+import { getScalingOptions, keepScaledImage } from './own-images.ts'
 
 export interface DroppedImages {
   /** `path` begins with the name of the dropped folder, if there was one */
@@ -29,17 +27,10 @@ export interface DroppedImages {
 }
 
 /**
- * The end marker of a JPEG file. Browsers display a file that lacks it, but make no bitmap of it.
- */
-const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
-
-/**
  * Up to this number of images, each is also kept at the higher resolution of the pretrained
  * backbone. With more, these copies would take too much memory: 29 KB each.
  */
 export const MAX_HIGH_RESOLUTION_IMAGES = 1_000
-
-type ScaleImage = (source: CanvasImageSource, width: number, height: number) => Uint8Array
 
 /**
  * Replaces ZIP files by their contents.
@@ -62,86 +53,64 @@ export async function expandZipFiles(files: readonly File[]): Promise<File[]> {
 }
 
 /**
- * Reads image files of any size and format that the browser supports. It decodes one after the
- * other, and keeps only the small version that models use.
+ * The thread decodes this many files at once. Of a photo, it holds 50 MB for a moment, so files that
+ * are larger together than `MAX_BATCH_BYTES` make a batch smaller.
+ */
+const MAX_BATCH_FILES = 64
+const MAX_BATCH_BYTES = 500_000
+
+function* splitIntoBatches(files: readonly File[]): Generator<File[]> {
+  let batch: File[] = []
+  let batchBytes = 0
+  for (const file of files) {
+    batch.push(file)
+    batchBytes += file.size
+    if (batch.length < MAX_BATCH_FILES && batchBytes < MAX_BATCH_BYTES) continue
+    yield batch
+    batch = []
+    batchBytes = 0
+  }
+  if (batch.length > 0) yield batch
+}
+
+/**
+ * Reads image files of any size and format that the browser supports. A thread decodes them, and
+ * returns only the small versions that models use.
  */
 export async function readDroppedImages(
   files: readonly File[],
   onProgress?: (doneCount: number) => void,
 ): Promise<DroppedImages & { notes: string[] }> {
   const result: DroppedImages = { pictures: [], leftOut: [], sideFiles: [], truncatedFiles: [] }
-  const sizes: { width: number; height: number }[] = []
-  const keepsHighResolution = files.length <= MAX_HIGH_RESOLUTION_IMAGES
-  const scaleImage: ScaleImage = (source, width, height) => {
-    sizes.push({ width, height })
-    return captureImage(source, width, height, keepsHighResolution)
-  }
-  for (const [i, file] of files.entries()) {
+  const imageFiles: File[] = []
+  for (const file of files) {
     const path = getDroppedFilePath(file)
+    const text = async () => decodeText(new Uint8Array(await file.arrayBuffer()))
     if (isSystemFile(path)) result.leftOut.push({ file: path, reason: 'no image' })
     else if (isPossibleLabelFile(path))
-      result.sideFiles.push({
-        file: path,
-        bytes: file.size,
-        text: async () => decodeText(new Uint8Array(await file.arrayBuffer())),
-      })
-    else {
-      try {
-        result.pictures.push({
-          path,
-          bytes: await readImageFile(file, scaleImage, () => result.truncatedFiles.push(path)),
-        })
-      } catch (error) {
-        result.leftOut.push({ file: path, reason: await diagnoseUnreadableFile(file, error) })
+      result.sideFiles.push({ file: path, bytes: file.size, text })
+    else imageFiles.push(file)
+  }
+  const sizes: { width: number; height: number }[] = []
+  const options = getScalingOptions(files.length <= MAX_HIGH_RESOLUTION_IMAGES)
+  let doneCount = files.length - imageFiles.length
+  await inThread(async (jobs) => {
+    for (const batch of splitIntoBatches(imageFiles)) {
+      for (const [i, image] of (await jobs.decodeImages(batch, options)).entries()) {
+        const path = getDroppedFilePath(batch[i])
+        if (typeof image === 'string') {
+          result.leftOut.push({ file: path, reason: image })
+          continue
+        }
+        result.pictures.push({ path, bytes: keepScaledImage(image) })
+        sizes.push({ width: image.width, height: image.height })
+        if (image.isTruncated) result.truncatedFiles.push(path)
       }
+      doneCount += batch.length
+      onProgress?.(doneCount)
     }
-    onProgress?.(i + 1)
-  }
-  return { ...result, notes: describeCropping(sizes) }
-}
-
-/**
- * Decodes an image file, and scales it down.
- * @param onTruncated called if the file is a truncated JPEG that is usable. If most of it is
- * missing, this function rejects
- */
-export async function readImageFile(
-  file: Blob,
-  scaleImage: ScaleImage,
-  onTruncated?: () => void,
-): Promise<Uint8Array> {
-  let isTruncated = false
-  const bitmap = await createImageBitmap(file).catch((error) => {
-    isTruncated = true
-    if (file.type !== 'image/jpeg' && !/\.jpe?g$/i.test((file as File).name ?? '')) throw error
-    return createImageBitmap(new Blob([file, END_OF_JPEG]))
   })
-  try {
-    const image = scaleImage(bitmap, bitmap.width, bitmap.height)
-    if (isTruncated && isMostlyMissing(image))
-      throw new TruncatedImageError('most of the picture is missing')
-    if (isTruncated) onTruncated?.()
-    return image
-  } finally {
-    bitmap.close()
-  }
-}
-
-class TruncatedImageError extends Error {}
-
-/**
- * Returns why a file could not be read. HEIC has its own reason, because only Safari can read it.
- */
-export async function diagnoseUnreadableFile(
-  file: Blob,
-  error: unknown,
-): Promise<LeftOutFile['reason']> {
-  if (error instanceof TruncatedImageError) return 'cut off'
-  const headerBytes = await file
-    .slice(0, HEIC_HEADER_BYTES)
-    .arrayBuffer()
-    .catch(() => new ArrayBuffer())
-  return isHeic(new Uint8Array(headerBytes)) ? 'heic' : 'no image'
+  return { ...result, notes: describeCropping(sizes) }
 }
 
 export function logLeftOutFiles(

@@ -9,7 +9,6 @@ import { create } from 'zustand'
 import type { ShownRoom } from '../../../../app/api/base.ts'
 import { removeWithUndo, useLab } from '../../../../app/api/lab.ts'
 import {
-  backbone,
   countImageBytes,
   type Examples,
   findImportedInputShape,
@@ -21,8 +20,9 @@ import {
   resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
-import { type Pixels, toModelImage, toStoredImage } from '../../pipeline/scale.ts'
+import { type Pixels, toModelImage } from '../../pipeline/scale.ts'
 import { hidesClasses, type ImageCounts, type TaughtClass } from '../../room/taught-classes.ts'
+import { type ScaledImage, type ScalingOptions, scaleForStore } from './decode-images.ts'
 import { collectEmbeddings, highResolutionByImage } from './embeddings.ts'
 import { readCentralSquare } from './shrink.ts'
 
@@ -60,9 +60,14 @@ export function captureImage(
   return capturePixels(readCentralSquare(source, width, height), keepsHighResolution)
 }
 
-export function capturePixels(pixels: Pixels, keepsHighResolution: boolean): Uint8Array {
-  // If the settings form asks for a non-standard size, as for an imported model, images are stored
-  // in that size.
+export const capturePixels = (pixels: Pixels, keepsHighResolution: boolean): Uint8Array =>
+  keepScaledImage(scaleForStore(pixels, getScalingOptions(keepsHighResolution)))
+
+/**
+ * If the settings form asks for a non-standard size, as for an imported model, images are stored in
+ * that size.
+ */
+export function getScalingOptions(keepsHighResolution: boolean): ScalingOptions {
   const { layers, imageSize } = useLab.getState().draft
   const side = Math.min(
     MAX_IMAGE_SIZE,
@@ -70,10 +75,12 @@ export function capturePixels(pixels: Pixels, keepsHighResolution: boolean): Uin
   )
   const isCustomSize =
     Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isStandardImageSize(side)
-  const storedImage = isCustomSize ? toModelImage(pixels, [side, side, 3]) : toStoredImage(pixels)
-  if (keepsHighResolution)
-    highResolutionByImage.set(storedImage, toModelImage(pixels, backbone.input.imageShape))
-  return storedImage
+  return { customSide: isCustomSize ? side : null, keepsHighResolution }
+}
+
+export function keepScaledImage({ bytes, highResolution }: ScaledImage): Uint8Array {
+  if (highResolution) highResolutionByImage.set(bytes, highResolution)
+  return bytes
 }
 
 /** This tab's images, oldest first. Those of a removed class are kept in case the class returns. */

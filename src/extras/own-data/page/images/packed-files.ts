@@ -8,11 +8,11 @@ import type { FolderOfClasses, LeftOutFile } from '../../images/image-folder.ts'
 import { isPackedImageFile, readPackedImages } from '../../images/packed/index.ts'
 import { decodeSmallPng } from '../../images/small-png.ts'
 import { describeCropping, type Pixels } from '../../pipeline/scale.ts'
+import { readImageFile } from './decode-images.ts'
 import {
   type DroppedImages,
   getDroppedFilePath,
   MAX_HIGH_RESOLUTION_IMAGES,
-  readImageFile,
 } from './image-files.ts'
 import { capturePixels, ownerByImage } from './own-images.ts'
 import { readCentralSquare } from './shrink.ts'

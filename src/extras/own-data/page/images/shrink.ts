@@ -12,9 +12,8 @@ export function readCentralSquare(
 ): Pixels {
   const sourceSide = Math.min(width, height)
   const side = Math.min(sourceSide, MAX_SIDE)
-  const canvas = Object.assign(document.createElement('canvas'), { width: side, height: side })
   // The pixels are read back at once, so drawing on the GPU would only slow it down.
-  const context = canvas.getContext('2d', { willReadFrequently: true })
+  const context = new OffscreenCanvas(side, side).getContext('2d', { willReadFrequently: true })
   if (!context) throw new Error('This browser cannot draw pictures: it has no canvas.')
   context.drawImage(
     source,

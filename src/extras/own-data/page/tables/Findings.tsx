@@ -89,7 +89,7 @@ function Metrics() {
   // The metrics are changed in place, so their version triggers the rendering.
   useLab((state) => state.metricsVersion)
   const isSimulated = useLab(({ run }) => Boolean(run?.simulation))
-  const result = config && findLatestResult(metrics)
+  const result = config && findLatestResult(metrics, config)
   if (!result) return null
   const { classNames } = resolveInputFormat(config)
   const recalls = classNames.length > MAX_RECALLS ? [] : (result.classification?.recall ?? [])

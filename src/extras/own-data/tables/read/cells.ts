@@ -68,7 +68,7 @@ export function parseCell(cell: Cell): ParsedCell {
       : { format: CellFormat.number, value: cell.percent, symbol: '%' }
   if (cell === '') return EMPTY_CELL
   if (cell.length > MAX_VALUE_LENGTH) return WORD_CELL
-  const plainResult = parsePlainNumber(cell)
+  const plainResult = parseShortDecimal(cell) ?? parsePlainNumber(cell)
   if (plainResult) return plainResult
   const text = toAsciiDigits(cell)
   if (!/\d/.test(text)) return WORD_CELL
@@ -81,10 +81,37 @@ export function parseCell(cell: Cell): ParsedCell {
 const PLAIN_NUMBER_PATTERN = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/i
 const AMBIGUOUS_NUMBER_PATTERN = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/
 
+const [MINUS, POINT, ZERO] = [...'-.0'].map((character) => character.charCodeAt(0))
+/** With no more digits, digits and divisor are exact, so their quotient is rounded as by `Number`. */
+const MAX_EXACT_DIGITS = 15
+
 /**
- * Parses a number without units or digit groups. This is the fast path, which nearly all numbers
- * take.
+ * The fast path, which nearly all numbers take: digits with perhaps a minus and a decimal point. It
+ * gives what `parsePlainNumber` gives, several times faster.
  */
+function parseShortDecimal(text: string): ParsedCell | null {
+  const start = text.charCodeAt(0) === MINUS ? 1 : 0
+  if (text.length - start > MAX_EXACT_DIGITS) return null
+  let digits = 0
+  let divisor = 1
+  let pointIndex = -1
+  for (let i = start; i < text.length; i++) {
+    const code = text.charCodeAt(i)
+    if (code >= ZERO && code <= ZERO + 9) {
+      digits = 10 * digits + (code - ZERO)
+      if (pointIndex >= 0) divisor *= 10
+    } else if (code === POINT && pointIndex < 0) pointIndex = i
+    else return null
+  }
+  const wholeDigitCount = (pointIndex < 0 ? text.length : pointIndex) - start
+  if (wholeDigitCount === 0) return null
+  const value = (start === 0 ? digits : -digits) / divisor
+  if (pointIndex < 0) return { format: CellFormat.number, value }
+  const isAmbiguous = divisor === 1_000 && wholeDigitCount <= 3 && text.charCodeAt(start) !== ZERO
+  return { format: isAmbiguous ? CellFormat.ambiguousPoint : CellFormat.decimalPoint, value }
+}
+
+/** Parses a number without units or digit groups. */
 function parsePlainNumber(text: string): ParsedCell | null {
   if (!PLAIN_NUMBER_PATTERN.test(text)) return null
   const hasComma = text.includes(',')
@@ -285,9 +312,11 @@ export const isMissingMarker = (word: string): boolean =>
 
 /** Removes the single quotes in which SQL dumps and Weka put cells, and Python's b'…'. */
 export const removeSingleQuotes = (cell: Cell): Cell =>
-  typeof cell === 'string' && cell.length > 1 && "'’".includes(cell[cell.length - 1])
+  typeof cell === 'string' && cell.length > 1 && isClosingQuote(cell[cell.length - 1])
     ? cell.replace(/^b?['‘](.*)['’]$/, '$1').trim()
     : cell
+
+const isClosingQuote = (character: string) => character === "'" || character === '’'
 
 /**
  * Removes typing artifacts from a category: full-width letters, invisible characters, and a

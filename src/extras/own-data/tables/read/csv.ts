@@ -215,8 +215,10 @@ function splitRecords(
     return { records: lines.map((line) => line.trim().split(/ +/)), unclosedRow: '' }
   // Splitting is five times as fast as parsing, and right as long as no separator, quote or line
   // end stands within quotes.
-  if (!text.includes('"'))
-    return { records: lines.map((line) => trimCells(line.split(separator))), unclosedRow: '' }
+  if (!text.includes('"')) {
+    const records = lines.map((line) => line.split(separator))
+    return { records: /[^\S\n]/.test(text) ? records.map(trimCells) : records, unclosedRow: '' }
+  }
   const splitLines = lines.map((line) =>
     line.split(separator).map((cell) => unquoteCell(cell.trim())),
   )
