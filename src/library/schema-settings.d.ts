@@ -263,6 +263,12 @@ export interface SchemaSettings {
   steps?: number
   /** How many times each worker goes through its training examples; replaces the number of steps unless 0; 0 to 10,000 */
   epochs?: number
+  /** A budget for the upload of each worker, as the mean over the workers. The run gets as many steps as fit into it; replaces steps and epochs unless 0; 0 to 10,000,000 */
+  megabytes?: number
+  /** The results say after how many steps, bytes and seconds an evaluation of the averaged model first had this accuracy, such as 0.8 or 80%; 0: no target; 0 to 1 */
+  targetAccuracy?: number
+  /** End the run once it has the target accuracy. It is then evaluated on a validation set, by default a tenth of the training examples */
+  stopAtTarget?: boolean
   /** Examples in each mini-batch; 1 to 1,024 */
   batchSize?: number
   /** Smaller batches for stragglers. equal: none. by-speed: a room with several computers measures them at the start, and stores the result here as a list with the batch of each worker, such as 64,64,16 */
@@ -330,7 +336,7 @@ export interface SchemaSettings {
   testTimeAugmentation?: 1 | 2 | 6
   /** Postpone evaluations to the end of a round, when workers have just exchanged. Evaluations more frequent than rounds also happen inside them */
   evaluateBetweenRounds?: boolean
-  /** When to evaluate the averaged model, for which workers must send their models if they differ. sparing: at the end, and earlier as long as evaluations send at most a tenth of the training bytes */
+  /** When tabs evaluate the averaged model, for which they must send their models if these differ. sparing: at the end, and earlier as long as evaluations send at most a tenth of the training bytes. Simulated workers always do */
   evaluateAveraged?: 'sparing' | 'always'
   /** Determines every random choice; 0 to 4,294,967,295 */
   seed?: number

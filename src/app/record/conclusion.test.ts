@@ -301,7 +301,7 @@ it('describes the clients, and not the workers that simulate them', () => {
   )
   const before = {
     ...kept({ ...input, workers: 3 }, 0.7),
-    figures: computeRunFigures(first.metrics),
+    figures: computeRunFigures(first.metrics, first.config),
   }
   expect(describeConclusion(run({ clientsPerRound: 50 }, 0.8, 20), [before])).toMatch(
     /^With 50 clients in a round instead of 10, you gained 10 points, for 5 times the bytes: the global model reaches 80 % test accuracy, not 70 %/,
@@ -395,13 +395,13 @@ it('uses bits per character for language models', () => {
   expect(describeConclusion(apart, [])).toBe(
     'The local models have a test loss of 3.10 bits per character on average, and the worst of them has 3.20.',
   )
-  const before = { ...kept(alone, 0.3), figures: computeRunFigures(apart.metrics) }
+  const before = { ...kept(alone, 0.3), figures: computeRunFigures(apart.metrics, apart.config) }
   expect(describeConclusion(together, [before])).toBe(
     'With DiLoCo instead of Local only, the averaged model has a test loss of 2.50 bits per character, not 3.10.',
   )
   const withFewer = {
     ...kept({ ...text, trainImages: 400 }, 0.3),
-    figures: computeRunFigures(run(text, [3, 3], 3, 3e6).metrics),
+    figures: computeRunFigures(run(text, [3, 3], 3, 3e6).metrics, text),
   }
   expect(describeConclusion(together, [withFewer])).toMatch(
     /^With 10,000 training passages instead of 400, /,

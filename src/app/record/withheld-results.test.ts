@@ -23,7 +23,7 @@ function watch(id: 'secure-aggregation' | 'dp', createEvents: (rank: number) => 
     const seenEvent = event.rank === 1 ? event : toSharedEvent(config, event)
     if (seenEvent) metrics.add(seenEvent)
   }
-  const result = findLatestResult(metrics) ?? expect.fail('there is no result')
+  const result = findLatestResult(metrics, config) ?? expect.fail('there is no result')
   return { metrics, result, sentence: describeAveragedResult(config, result) }
 }
 

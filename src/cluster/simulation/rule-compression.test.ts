@@ -39,7 +39,9 @@ async function train(input: RunConfigInput) {
     },
   })
   expect(summary.status).toBe('finished')
-  return { model, payloads: summary.workers.map(({ sentBytes }) => sentBytes.payload) }
+  const { consensusDistance, parametersSha256, sentBytes } = summary
+  const byKind = sentBytes.byKind
+  return { model, consensusDistance, parametersSha256, byKind, payloads: summary.workers.map(({ sentBytes }) => sentBytes.payload) }
 }
 
 describe('a compressed rule has the model and the bytes of the algorithm that it spells out', () => {
@@ -101,5 +103,63 @@ describe('the compression of a recipe', () => {
     expect(notes).toHaveLength(1)
     expect(notes[0].text).toMatch(/^The recipe’s compression is left out/)
     expect(notes[0].text).toContain(reason)
+  })
+})
+
+describe('a variant of one’s own', () => {
+  const TRACKING = 'v = v + g - g_before\nx = mix(x - eta v)\nv = mix(v)'
+  const GT_MUON = 'v = mix(v + g - g_before)\nx = mix(x)\nx = x - eta muon(v)'
+
+  it.each([
+    ['gt-muon', GT_MUON, {}],
+    ['gt-muon', GT_MUON, fourBits],
+    ['gt-muon', GT_MUON, topK],
+    ['d-muon', 'x = x - eta muon(average(g))', { calibrationImages: 8 }],
+    ['gt-dsgd', TRACKING, topK],
+  ] as const)('follows the built-in %s (%#)', async (id, rule, compression) => {
+    const settings = { weightDecay: 0.01, ...compression }
+    const builtIn = await train({ ...settings, algorithm: { id } })
+    const own = await train({ ...settings, algorithm: typed(rule) })
+    expect(
+      Math.max(...own.model.map((value, k) => Math.abs(value - builtIn.model[k]))),
+    ).toBeLessThan(1e-6)
+    expect(own.payloads).toEqual(builtIn.payloads)
+  })
+
+  it('gets the hyperparameters that a recipe has for GT-Muon', () => {
+    const resolve = (algorithm: object) => ({
+      ...resolveConfig({ recipe: 'cifar10-resnet20', algorithm }).config,
+      algorithm: null,
+    })
+    expect(resolve(typed(GT_MUON))).toEqual(resolve({ id: 'gt-muon' }))
+  })
+
+  it('gossips with top-k, and averages exactly every K steps', async () => {
+    const rule = `${TRACKING}\nevery 3 steps: x = average(x)`
+    const [averaging, gossiping] = [
+      await train({ ...topK, algorithm: typed(rule) }),
+      await train({ ...topK, algorithm: typed(TRACKING) }),
+    ]
+    expect(averaging.consensusDistance).toBeLessThan(1e-6)
+    expect(gossiping.consensusDistance).toBeGreaterThan(1e-3)
+    expect(averaging.byKind.tracker).toBeCloseTo(
+      gossiping.byKind.tracker,
+      -3,
+    )
+  })
+
+  it('counts its steps from 1, unless it has a `t` of its own', async () => {
+    const hashOf = async (rule: string, steps: number) =>
+      (await train({ algorithm: typed(rule), steps })).parametersSha256
+    const decaying = 'x = mix(x - (eta / t) g)'
+    expect(await hashOf(decaying, 1)).toBe(await hashOf(GOSSIP, 1))
+    expect(await hashOf(decaying, 2)).not.toBe(await hashOf(GOSSIP, 2))
+    expect(await hashOf(`${decaying}\nt = 1`, 2)).toBe(await hashOf(GOSSIP, 2))
+  })
+
+  it('refuses a second Muon, and a momentum of 1', () => {
+    const resolve = (rule: string) => () => resolveConfig({ algorithm: typed(rule) })
+    expect(resolve('x = x - eta muon(g) - eta muon(2 g)')).toThrow('calls “muon” once')
+    expect(resolve('x = x - eta muon(g)\nmuonBeta = 1')).toThrow('from 0 to below 1')
   })
 })

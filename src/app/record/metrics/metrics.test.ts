@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { parseRunConfig } from '../../../engine/index.ts'
 import {
   evaluationEvent,
   finishedEvent,
@@ -16,6 +17,8 @@ import { downsampleLine } from './downsample.ts'
 import { findLatestClassAccuracies, findLatestResult } from './latest.ts'
 import { MAX_STORED_STEPS, MetricsStore } from './metrics-store.ts'
 import { createMetricsStore } from './store.fixture.ts'
+
+const config = parseRunConfig({})
 
 describe('ColumnTable', () => {
   it('grows, finds rows in an ascending column, and returns them', () => {
@@ -143,7 +146,7 @@ describe('MetricsStore', () => {
       expect(row).toMatchObject({ w0: 2, w1: 3, w2: 4, w3: 5, mean: 3.5 })
   })
 
-  it('averages loss, epochs, bytes and seconds over the workers that reported a step', () => {
+  it('averages loss, epochs and seconds over the workers that reported a step', () => {
     const means = createMetricsStore([
       stepEvent(0, 1),
       stepEvent(1, 1),
@@ -152,7 +155,7 @@ describe('MetricsStore', () => {
     expect(means.count(0)).toBe(2)
     expect(means.mean(0, 'loss')).toBe(2.5)
     expect(means.mean(1, 'loss')).toBe(2)
-    expect(means.mean(1, 'bytes')).toBe(2e6)
+    expect(means.mean(1, 'seconds')).toBe(1)
   })
 
   it('returns the bytes that a worker has sent so far, by kind', () => {
@@ -221,7 +224,7 @@ describe('findLatestResult', () => {
       evaluationEvent(1, 20),
       evaluationEvent(2, 20),
     ])
-    const latest = findLatestResult(store)
+    const latest = findLatestResult(store, config)
     expect(latest).toMatchObject({
       step: 20,
       averagedStep: 20,
@@ -231,7 +234,7 @@ describe('findLatestResult', () => {
       sentBytes: (10e6 + 20e6 + 20e6) / 3,
     })
     expect(latest?.accuracy.mean).toBeCloseTo(0.35)
-    expect(findLatestResult(createMetricsStore([stepEvent(0, 1)]))).toBeNull()
+    expect(findLatestResult(createMetricsStore([stepEvent(0, 1)]), config)).toBeNull()
   })
 
   it('reports the last evaluation of the averaged model, and charts omit the values that were not measured', () => {
@@ -243,7 +246,7 @@ describe('findLatestResult', () => {
     }
     const store = createMetricsStore([evaluationEvent(0, 10), evaluationEvent(0, 20, without)])
     expect(store.events().at(-1)).toEqual(evaluationEvent(0, 20, without))
-    expect(findLatestResult(store)).toMatchObject({
+    expect(findLatestResult(store, config)).toMatchObject({
       step: 20,
       averagedStep: 10,
       accuracy: { mean: 0.5, averaged: 0.6 },
@@ -266,8 +269,9 @@ describe('rows of charts', () => {
     expect(trainingLossChart.buildRows(store, 'epochs', 'off').map((row) => row.x)).toEqual([
       0.1, 0.2,
     ])
+    // Worker 1 counts with what it has sent so far.
     expect(trainingLossChart.buildRows(store, 'megabytes', 'off').map((row) => row.x)).toEqual([
-      1, 2,
+      1, 1.5,
     ])
     expect(trainingLossChart.buildRows(store, 'seconds', 'off').map((row) => row.x)).toEqual([
       0.5, 1,

@@ -23,7 +23,7 @@ import type {
  * Traffic is counted by kind of vector. A rule's vectors other than the model and a gradient
  * tracker take these kinds in order, whatever they hold.
  */
-const EXTRA_KINDS = ['momentum', 'gradient', 'residual', 'tracker'] as const
+const EXTRA_KINDS = ['momentum', 'gradient', 'tracker', 'residual'] as const
 
 type Exchange = Extract<Operation, { kind: 'exchange' }>
 
@@ -33,9 +33,10 @@ export function assignKinds({
   model,
   tracker,
 }: Exchange): { kind: VectorKind; index: number }[] {
+  const freeKinds = EXTRA_KINDS.filter((kind) => kind !== 'tracker' || tracker === null)
   const extras = vectors
     .filter((index) => index !== model && index !== tracker)
-    .map((index, i) => ({ kind: EXTRA_KINDS[i], index }))
+    .map((index, i) => ({ kind: freeKinds[i], index }))
   return [
     ...(model === null ? [] : [{ kind: 'model' as const, index: model }]),
     ...(tracker === null ? [] : [{ kind: 'tracker' as const, index: tracker }]),

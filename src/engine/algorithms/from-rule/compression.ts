@@ -29,7 +29,7 @@ export function findCompressible(
     return { whyNoCompression: 'exchanges its model, or its other vectors, in more than one place' }
   // The server of a compressed downlink keeps its residual of the model under this kind.
   if (kinds.includes('residual'))
-    return { whyNoCompression: 'sends more than two vectors besides its model and a tracker' }
+    return { whyNoCompression: 'sends more than three vectors besides its model' }
   // A model is averaged by sending its difference from the last model that all workers shared.
   if (exchanges[0].method === 'average' && kinds.includes('model') && !sharesModels(program))
     return { whyNoCompression: 'leaves workers with different models after a step that averages' }

@@ -49,7 +49,7 @@ export const trainingSettings = {
   },
   targetAccuracy: {
     schema: z.number().min(0).max(1).default(0),
-    help: 'The results say after how many steps, bytes and seconds an evaluation of the averaged model first had this accuracy, such as 0.8 or 80%; 0: no target',
+    help: 'The results say after how many steps, bytes and seconds an evaluation of the averaged model first had this accuracy, such as 0.8; 0: no target',
   },
   stopAtTarget: {
     schema: z.boolean().default(false),

@@ -239,7 +239,8 @@ it('a long run is shared without its steps, and has the same figures', () => {
   for (const rank of [0, 1]) metrics.add(evaluationEvent(rank, 50))
   const short = keepOnlyLastSteps(metrics)
   expect(short.sortedEvents()).toHaveLength(4)
-  expect(computeRunFigures(short)).toEqual(computeRunFigures(metrics))
+  const config = parseRunConfig({})
+  expect(computeRunFigures(short, config)).toEqual(computeRunFigures(metrics, config))
 })
 
 describe('the check', () => {

@@ -170,7 +170,7 @@ const computeStudentTQuantile = (degreesOfFreedom: number) =>
 /** Settings in a sentence: `algorithm gt-dsum, alpha 0.1` */
 export const formatRowSettings = (settings: Settings) =>
   Object.entries(settings)
-    .map(([name, value]) => `${name} ${formatRowValue(value)}`)
+    .map(([name, value]) => (name === 'name' ? value : `${name} ${formatRowValue(value)}`))
     .join(', ')
 
 /**

@@ -34,15 +34,17 @@ export function resizeStoredImage(image: Uint8Array, size: number): Uint8Array {
   const blockSize = Math.max(1, sourceSize / size)
   const toSource = (coordinate: number) => Math.floor((coordinate * sourceSize) / size)
   for (let y = 0; y < size; y++)
-    for (let x = 0; x < size; x++)
+    for (let x = 0; x < size; x++) {
+      const corner = (toSource(y) * sourceSize + toSource(x)) * CHANNELS
       for (let channel = 0; channel < CHANNELS; channel++) {
         let sum = 0
         for (let dy = 0; dy < blockSize; dy++)
           for (let dx = 0; dx < blockSize; dx++)
-            sum += image[((toSource(y) + dy) * sourceSize + toSource(x) + dx) * CHANNELS + channel]
+            sum += image[corner + (dy * sourceSize + dx) * CHANNELS + channel]
         resizedImage[(y * size + x) * CHANNELS + channel] = Math.round(
           sum / (blockSize * blockSize),
         )
       }
+    }
   return resizedImage
 }

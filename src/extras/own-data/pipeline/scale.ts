@@ -19,10 +19,9 @@ export interface Pixels {
  */
 export function cropAndScaleImage(pixels: Pixels, [side, , channels]: ImageShape): Uint8Array {
   const reducedSide = Math.min(side, pixels.width, pixels.height)
-  const reducedColors =
-    pixels.data.length === 3 * reducedSide * reducedSide
-      ? pixels.data
-      : downscaleByArea(pixels, reducedSide)
+  const hasReducedSize = pixels.data.length === 3 * reducedSide * reducedSide
+  if (hasReducedSize && reducedSide === side && channels === 3) return new Uint8Array(pixels.data)
+  const reducedColors = hasReducedSize ? pixels.data : downscaleByArea(pixels, reducedSide)
   const colors =
     reducedSide < side
       ? resizeBicubic(reducedColors, [reducedSide, reducedSide, 3], side)

@@ -47,14 +47,11 @@ export function encodeFeatures(table: Table, layout: TableLayout): Uint8Array {
       // Centering subtracts each category's share of the rows from its one-hot feature.
       const centeredZeros = Uint8Array.from(column.shares, (share) => quantizeFeature(-share))
       const centeredOnes = column.shares.map((share) => quantizeFeature(1 - share))
-      for (const [row, code] of readCategoryCodes(
-        findColumn(column.name),
-        column.categories,
-        rows,
-      ).entries()) {
-        if (code < 0) continue
-        bytes.set(centeredZeros, row * featureCount + columnOffset)
-        bytes[row * featureCount + columnOffset + code] = centeredOnes[code]
+      const codes = readCategoryCodes(findColumn(column.name), column.categories, rows)
+      for (let row = 0, offset = columnOffset; row < rows; row++, offset += featureCount) {
+        if (codes[row] < 0) continue
+        for (let k = 0; k < centeredZeros.length; k++) bytes[offset + k] = centeredZeros[k]
+        bytes[offset + codes[row]] = centeredOnes[codes[row]]
       }
     } else {
       const values = readColumnNumbers(findColumn(column.name), rows, column.unit)

@@ -43,7 +43,10 @@ export function findOutliers(values: Float64Array) {
       ? OUTLIER_RANGE_FACTOR * (high - low)
       : Number.POSITIVE_INFINITY
   const isOutlier = (value: number) => value < low - margin || value > high + margin
-  const outliers = [...new Set(values.filter(isOutlier))]
+  const distinctOutliers = new Set<number>()
+  for (let row = 0; row < values.length; row++)
+    if (isOutlier(values[row])) distinctOutliers.add(values[row])
+  const outliers = [...distinctOutliers]
   return {
     low,
     high,

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { formatRunsCsv } from '../../table/csv.ts'
 import { countTrainedExamples } from '../../../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput } from '../../../../engine/index.ts'
 import { formatRepeatSweep } from '../../../../library/index.ts'
@@ -16,7 +17,6 @@ import {
   buildSweepTable,
   estimateMean,
   formatRowSettings,
-  formatRunsCsv,
 } from '../../sweep/table.ts'
 import { countRuns, findBestCandidate, type RunRecord } from '../../sweep/tuning.ts'
 import { readSweepFile } from './read.ts'

@@ -121,7 +121,7 @@ export function tableCommand(): Command {
     .option('--out <file>', 'write it to a file instead, as .md, .csv or .tex')
     .option(
       '--target-accuracy <number>',
-      'add the steps, bytes and time until this accuracy, such as 0.8 or 80%; default: the target of the runs',
+      'add the steps, bytes and time until this accuracy, such as 0.8; default: the target of the runs',
       createNumberParser('--target-accuracy', { above: 0, max: 1 }),
     )
     .action(

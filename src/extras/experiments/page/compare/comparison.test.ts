@@ -17,8 +17,8 @@ import {
 import { controlIds } from '../../sweep/controls.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
+import { listColumns } from '../../table/columns.ts'
 import { describeWinner, sortItems } from '../results/curves.ts'
-import { listColumns } from '../results/SweepTable.tsx'
 import { createRunningSweep } from '../sweep/sweep.fixture.ts'
 import {
   listOfferedValues,
@@ -162,10 +162,16 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
     planned.map(({ row, points }) => [row.accuracy, points]),
   )
   const bytesTo = (target: number) =>
-    listColumns(planned, target)
+    listColumns(
+      planned.map(({ method }) => method),
+      target,
+    )
       .find(({ key }) => key === 'bytes to')
-      ?.sortBy(planned[0])
-  expect([bytesTo(0), bytesTo(100)]).toEqual([Number(planned[0].row.sentBytes) / 2, undefined])
+      ?.getValue(planned[0].method)
+  expect([bytesTo(0), bytesTo(1)]).toEqual([
+    expect.closeTo(Number(planned[0].row.sentBytes) / 4e6, 6),
+    null,
+  ])
 })
 
 it.each([

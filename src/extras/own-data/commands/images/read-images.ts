@@ -2,7 +2,7 @@
  * Decodes image files in Node, with sharp and on all cores, and scales them to a model's input.
  */
 
-import { readFile } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import type { Sharp } from 'sharp'
 import { countImageBytes, type ImageShape } from '../../../../engine/index.ts'
@@ -80,10 +80,7 @@ async function decodeImage(
   shape: ImageShape,
   onRead: (pixels: Pixels) => void,
 ): Promise<{ image: Uint8Array; isCutOff: boolean } | LeftOutFile['reason']> {
-  const file =
-    typeof imageSource === 'string'
-      ? await readFile(imageSource).catch(() => 'no image' as const)
-      : await imageSource()
+  const file = typeof imageSource === 'string' ? readImageBytes(imageSource) : await imageSource()
   if (typeof file === 'string') return file
   const acceptPixels = (pixels: Pixels) => {
     onRead(pixels)
@@ -129,6 +126,15 @@ async function decodeImage(
   return isMostlyMissing(partialImage) ? 'cut off' : { image: partialImage, isCutOff: true }
 }
 
+/** Reads without waiting, because a small file takes less time than four turns in Node's threads. */
+function readImageBytes(file: string): Uint8Array | 'no image' {
+  try {
+    return readFileSync(file)
+  } catch {
+    return 'no image'
+  }
+}
+
 /** Opens a BMP file, which sharp cannot read. */
 async function openBitmap(file: Uint8Array): Promise<Sharp> {
   const [{ default: sharp }, { decode }] = await Promise.all([import('sharp'), import('bmp-ts')])
@@ -156,7 +162,7 @@ export async function detectImageFiles(files: readonly string[]): Promise<boolea
   return isImage
 }
 
-/** Works on one item per core at a time, because sharp uses one thread for each image. */
+/** sharp uses one thread for each image. With two images a core, none waits for this thread. */
 async function runOnAllCores<T>(
   items: readonly T[],
   work: (item: T, position: number) => Promise<void>,
@@ -165,5 +171,5 @@ async function runOnAllCores<T>(
   const drainQueue = async () => {
     for (const [position, item] of queue) await work(item, position)
   }
-  await Promise.all(Array.from({ length: availableParallelism() }, drainQueue))
+  await Promise.all(Array.from({ length: 2 * availableParallelism() }, drainQueue))
 }
