@@ -131,7 +131,7 @@ measuringTest(
       'stroke',
       String(color),
     )
-    await expect(listed.getByRole('cell').nth(3)).toHaveText(megabytes)
+    await expect(listed.getByRole('cell').nth(3)).toHaveText(Number(megabytes).toFixed(1))
     const everything = unzipSync(await readFile(await saved(page, 'Export', /^Everything/)))
     expect(Object.keys(everything)).toEqual([
       'config.json',
@@ -143,8 +143,8 @@ measuringTest(
 
     await view(page, 'Compare')
     await expect(rows(page)).toHaveText(table)
-    expect(await readFile(await saved(page, 'Share', /the table/), 'utf8')).toMatch(
-      /bytesPerWorker\s+D-SUM,3,0\.\d/,
+    expect(await readFile(await saved(page, 'Save the table', /CSV/), 'utf8')).toMatch(
+      /uploadPerWorker.*\s+d-sum,3,0,0\.\d/,
     )
     const file = await saved(page, 'Share', /as page/)
     await context.grantPermissions(['clipboard-read', 'clipboard-write'])

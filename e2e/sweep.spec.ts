@@ -46,9 +46,9 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
 
   const first = page.getByRole('table').getByRole('row').nth(1)
   await expect(first).toContainText('D-SUM')
-  const heading = page.getByRole('button', { name: 'Averaged model', exact: true })
+  const heading = page.getByRole('button', { name: 'Accuracy (%)', exact: true })
   await heading.press('Enter')
-  await expect(page.getByRole('columnheader', { name: 'Averaged model' })).toHaveAttribute(
+  await expect(page.getByRole('columnheader', { name: 'Accuracy (%)' })).toHaveAttribute(
     'aria-sort',
     'descending',
   )
@@ -59,7 +59,7 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   await expect(page.locator('.tooltip')).toContainText('60.0 % (50.0 % to 70.0 %)')
   await expect(page.getByRole('slider', { name: /^Accuracy against bytes/ })).toHaveAttribute(
     'aria-valuetext',
-    '4 MB sent by all workers: GT-DSUM 70.0 %',
+    '1 MB uploaded per worker: GT-DSUM 70.0 %',
   )
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.getByRole('button', { name: 'Copy as command: GT-DSUM' }).press('Enter')
@@ -74,7 +74,7 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   const figure = page.getByRole('button', { name: 'Figure…' })
   await figure.press('Enter')
   const dialog = page.getByRole('dialog', { name: 'Figure for a paper' })
-  await dialog.getByRole('combobox', { name: 'Horizontal axis' }).selectOption('MB sent')
+  await dialog.getByRole('combobox', { name: 'Horizontal axis' }).selectOption('Upload')
   await expect(
     dialog.getByRole('img', { name: /^Test accuracy .* on Shapes-10 .* means over 2 seeds/ }),
   ).toBeVisible()

@@ -43,6 +43,7 @@ function readRecordedRun(folder: string): RecordedRun {
   if (!finished) throw new Error(`${folder}: this run has not finished`)
   return {
     command: formatRepeatCommand(buildRepeatCommand({ config }), 'lab'),
+    seed: config.seed,
     parametersSha256: finished.parametersSha256,
     freezeStep: findFreezeStep(config),
     frames: listSketchedSteps(events).map((step) => projectPullFrame(step, config.workers)),

@@ -19,9 +19,6 @@ import { createAutomation } from './session/automation.ts'
 import { logUncaughtErrors } from './session/event-log.ts'
 import { startEmbeddedSession, startSession } from './session/session.ts'
 import { App } from './shell/App.tsx'
-import { Embedded } from './shell/embed/Embedded.tsx'
-
-const Page = isEmbedded ? Embedded : App
 
 const element = document.getElementById('app')
 if (!element) throw new Error('index.html has no element #app')
@@ -57,6 +54,7 @@ async function showLab(): Promise<void> {
   for (const extra of pageExtras) extra.start?.(session)
   window.lab = createAutomation(session)
 
+  const Page = isEmbedded ? (await import('./shell/embed/Embedded.tsx')).Embedded : App
   // A tab in the background trains without being drawn, until the user first looks at it.
   if (document.hidden)
     await new Promise((resolve) =>

@@ -114,6 +114,13 @@ export interface Summary {
   accuracy: { mean: number; worst: number; averaged: number | null } | null
   consensusDistance: number | null
   sentBytes: { payload: number; framing: number; control: number }
+  /** bytes that one worker uploaded for training, on average */
+  uploadPerWorker?: number
+  /** with `targetAccuracy`: what it took to get there, or null if the run did not */
+  target?: {
+    accuracy: number
+    reached: { step: number; uploadPerWorker: number; seconds: number } | null
+  }
   wallSeconds: number
   imagesPerSecond: number | null
   parametersSha256: string | null

@@ -265,7 +265,7 @@ export interface SchemaSettings {
   epochs?: number
   /** A budget for the upload of each worker, as the mean over the workers. The run gets as many steps as fit into it; replaces steps and epochs unless 0; 0 to 10,000,000 */
   megabytes?: number
-  /** The results say after how many steps, bytes and seconds an evaluation of the averaged model first had this accuracy, such as 0.8 or 80%; 0: no target; 0 to 1 */
+  /** The results say after how many steps, bytes and seconds an evaluation of the averaged model first had this accuracy, such as 0.8; 0: no target; 0 to 1 */
   targetAccuracy?: number
   /** End the run once it has the target accuracy. It is then evaluated on a validation set, by default a tenth of the training examples */
   stopAtTarget?: boolean

@@ -12,12 +12,11 @@ import { megabytes, percent, percentWithSeeds } from './main-models.mts'
 
 const RECIPE = 'cifar10-resnet20'
 const DEFAULT_WORKERS = '4'
-/** The start page's algorithms, and two variants of GT-DSUM. */
+/** The start page's algorithms, and a variant of GT-DSUM. */
 const titles = {
   'gt-muon': 'GT-Muon',
   'd-sum': 'D-SUM',
   'gt-dsum': 'GT-DSUM',
-  'gt-dsum-without': 'GT-DSUM without tracking',
   'gt-dsum-each-step': 'GT-DSUM with gossiped momentum',
   'pr-sgd-m': 'PR-SGD-Momentum',
   gmc: 'GMC',

@@ -179,11 +179,12 @@ function describeAccuracy(
 ): string {
   const classCount = findLatestClassAccuracies(metrics)?.workers[0]?.accuracies.length || 1
   const chanceAccuracy = 1 / classCount
-  const bestAccuracy = Math.max(mean, averaged ?? 0)
-  if (bestAccuracy < chanceAccuracy + computeAccuracyNoise(chanceAccuracy, countTestImages(config)))
-    return `Hardly anything has been learned yet: test accuracy is ${formatWholePercent(bestAccuracy)}, and guessing gives ${formatWholePercent(chanceAccuracy)}.`
+  const accuracy = hasCommonModel(config) ? (averaged ?? mean) : mean
+  const chanceNoise = computeAccuracyNoise(chanceAccuracy, countTestImages(config))
+  if (Math.max(accuracy, mean) < chanceAccuracy + chanceNoise)
+    return `Hardly anything has been learned yet: test accuracy is ${formatWholePercent(accuracy)}, and guessing gives ${formatWholePercent(chanceAccuracy)}.`
   if (usesClientSampling(config))
-    return `The global model reaches ${formatWholePercent(bestAccuracy)} test accuracy, ${describeClientUpload(metrics)}.`
+    return `The global model reaches ${formatWholePercent(accuracy)} test accuracy, ${describeClientUpload(metrics)}.`
   if (metrics.workers.size === 1)
     return `One worker, which trained alone, reaches ${formatWholePercent(mean)} test accuracy.`
   if (hasCommonModel(config) && averaged !== null)
@@ -303,8 +304,9 @@ function compareAccuracy(
   const percentagePoints = Math.abs(
     Math.round(100 * currentAccuracy) - Math.round(100 * earlierAccuracy),
   )
+  const measure = usesAveragedModels ? 'accuracy' : 'the local models’ accuracy'
   if (difference <= noiseMargin || percentagePoints === 0)
-    return `${describeChange(change)}, accuracy is about the same${bytesClause}: ${formatWholePercent(currentAccuracy)} and ${formatWholePercent(earlierAccuracy)}. Chance alone can make that difference.`
+    return `${describeChange(change)}, ${measure} is about the same${bytesClause}: ${formatWholePercent(currentAccuracy)} and ${formatWholePercent(earlierAccuracy)}. Chance alone can make that difference.`
   let subjectAndVerb = 'the local models on average reach'
   if (usesClientSampling(config)) subjectAndVerb = 'the global model reaches'
   else if (usesAveragedModels) subjectAndVerb = 'the averaged model reaches'

@@ -83,7 +83,7 @@ describe('the summary', () => {
     })
   })
 
-  it('has a relative communication cost with a server, but not for gossip that has lost a worker', () => {
+  it('has a relative communication cost with a server, and for gossip by its payload', () => {
     const withServer = {
       ...facts,
       config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }),
@@ -92,7 +92,8 @@ describe('the summary', () => {
     expect(summarizeRun(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)
     // (2 x 20 up + 2 x 30 down) / (2 x 2 workers x 100 parameters x 2 steps)
     expect(summarizeRun(withServer, 'finished', events).relativeUnicastCost).toBe(100 / 800)
-    expect(summary.relativeCommunicationCost).toBeNull()
+    // 2,000 bytes are 500 floats.
+    expect(summary.relativeCommunicationCost).toBe(500 / 600)
     expect(summary).not.toHaveProperty('relativeUnicastCost')
   })
 

@@ -45,7 +45,7 @@ it.each([true, false])(
       quickEvaluations,
     })
     const backend = await openBackend(await chooseBackend('simd'))
-    const { summary } = await simulate({ run: 'counted', config, backend })
+    const { summary } = await simulate({ run: 'counted', config, backend, links: {} })
     const controlBytes = sum(summary.workers.map(({ sentBytes }) => sentBytes.control))
     expect(countEvaluationBytes(config) / controlBytes).toBeCloseTo(1, 1)
   },

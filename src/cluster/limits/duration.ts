@@ -68,8 +68,13 @@ export function estimateStartUpSeconds(workerCount: number, pace: DevicePace): n
 export const isPacedByWebRtc = (config: RunConfig, pace: DevicePace): boolean =>
   estimateWebRtcSeconds(config, pace) > estimateDeviceSeconds(config, pace)
 
-function estimateDeviceSeconds(config: RunConfig, { speed, threads }: DevicePace): number {
-  const computeSeconds = estimateComputeSeconds(config, speed)
+function estimateDeviceSeconds(
+  config: RunConfig,
+  { speed, threads, isSimulated }: DevicePace,
+): number {
+  // A simulation tests the averaged model at every evaluation.
+  const evaluateAveraged = isSimulated ? 'always' : config.evaluateAveraged
+  const computeSeconds = estimateComputeSeconds({ ...config, evaluateAveraged }, speed)
   const workerSteps = countTrainedExamples(config) / config.batchSize
   const vectorSeconds =
     workerSteps * countSharedParameters(config) * VECTOR_SECONDS_PER_PARAMETER * speed.cpuSlowdown

@@ -177,8 +177,8 @@ export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'no
 
 /**
  * Summary of a run under way. It keeps only the last event of each type, worker and sender, one of
- * each change of roster, and the evaluation that reached the target, which is all that a summary needs, so its memory does not grow with the
- * run. Events of one worker must arrive in order.
+ * each change of roster, and the evaluation that reached the target, which is all that a summary
+ * needs, so its memory does not grow with the run. Events of one worker must arrive in order.
  */
 export class RunningSummary {
   private readonly lastEvents = new Map<string, MetricEvent>()

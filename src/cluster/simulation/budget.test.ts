@@ -53,6 +53,7 @@ describe('a budget of megabytes', () => {
   const tracking = 'v = mix(v + g - g_before)\nx = mix(x - eta v)\nevery 4 steps: x = average(x)'
   it.each([
     [{ algorithm: 'gt-muon', valueBits: 4 }, 0.97],
+    [{ algorithm: { id: 'gt-dsum', localSteps: 4, trackingStrength: 0 } }, 0.97],
     [{ algorithm: 'gt-dsum', ...topK, valueBits: 2 }, 0.95],
     [{ algorithm: 'd-psgd', ...withBatchNorm, valueBits: 4 }, 0.95],
     [{ algorithm: 'd-psgd', ...withBatchNorm, float16: true }, 0.97],
@@ -72,6 +73,23 @@ describe('a budget of megabytes', () => {
     expect(share).toBeGreaterThanOrEqual(minShare)
     expect(share).toBeLessThanOrEqual(1)
   })
+
+  it.each(communicating)(
+    'fits $id with any one hyperparameter changed',
+    ({ id, hyperparameters, topologies }) => {
+      const topology = topologies && !topologies.names.includes('ring') ? 'chain' : 'ring'
+      for (const [name, field] of Object.entries(hyperparameters.shape))
+        for (const value of [0, 1, true, false, ...(field.unwrap?.().options ?? [])]) {
+          const settings = { algorithm: { id, [name]: value }, topology }
+          try {
+            configOf(settings)
+          } catch {
+            continue
+          }
+          expect(configOf({ ...settings, megabytes: 5 }).steps).toBeGreaterThan(0)
+        }
+    },
+  )
 
   it('replaces the length of a recipe, and the schedule and the evaluations fit it', async () => {
     expect(resolveConfig({ recipe: 'cifar10-resnet20', megabytes: 54.1 }).config).toMatchObject({
@@ -97,6 +115,10 @@ describe('a budget of megabytes', () => {
   it.each([
     [{ megabytes: 0.001 }, /megabytes: got 0.001; allowed: at least 0.06\d, which one round sends/],
     [{ megabytes: 1, workers: 1 }, /sends nothing/],
+    [
+      { megabytes: 1, algorithm: { id: 'own-rule', rule: 'x = mix(y' } },
+      /algorithm.rule: .*line 1/,
+    ],
     [{ megabytes: 1e7 }, /more steps than/],
     [{ megabytes: 1, algorithm: 'fedavg', participation: 0.5 }, /who is sampled/],
   ])('refuses %j', (settings, message) => {

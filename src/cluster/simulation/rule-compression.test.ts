@@ -40,8 +40,14 @@ async function train(input: RunConfigInput) {
   })
   expect(summary.status).toBe('finished')
   const { consensusDistance, parametersSha256, sentBytes } = summary
-  const byKind = sentBytes.byKind
-  return { model, consensusDistance, parametersSha256, byKind, payloads: summary.workers.map(({ sentBytes }) => sentBytes.payload) }
+  const trackerBytes = sentBytes.byKind.tracker
+  return {
+    model,
+    consensusDistance,
+    parametersSha256,
+    trackerBytes,
+    payloads: summary.workers.map(({ sentBytes }) => sentBytes.payload),
+  }
 }
 
 describe('a compressed rule has the model and the bytes of the algorithm that it spells out', () => {
@@ -142,10 +148,7 @@ describe('a variant of one’s own', () => {
     ]
     expect(averaging.consensusDistance).toBeLessThan(1e-6)
     expect(gossiping.consensusDistance).toBeGreaterThan(1e-3)
-    expect(averaging.byKind.tracker).toBeCloseTo(
-      gossiping.byKind.tracker,
-      -3,
-    )
+    expect(averaging.trackerBytes).toBeCloseTo(gossiping.trackerBytes, -3)
   })
 
   it('counts its steps from 1, unless it has a `t` of its own', async () => {

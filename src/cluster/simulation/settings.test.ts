@@ -21,13 +21,15 @@ import { simulate } from './simulation.ts'
 const backend = await openBackend(await chooseBackend('simd'))
 
 /** Everything that a run reports, without its times, and its weights. */
-async function trained(config: RunConfig) {
+/** @param links a simulated network, on which evaluations cost traffic as in tabs */
+async function trained(config: RunConfig, links?: object) {
   const events: string[] = []
   let weights: Float32Array = new Float32Array()
   const { summary } = await simulate({
     run: 'settings',
     config,
     backend,
+    links,
     onEvent: (event) =>
       events.push(
         JSON.stringify(event, (key, value) =>
@@ -211,6 +213,10 @@ it('the changes cover all settings but those that need other data, another backe
     'dataset',
     'algorithm',
     'maxStaleness',
+    // budget.test.ts has these three.
+    'megabytes',
+    'targetAccuracy',
+    'stopAtTarget',
     'batchSizesMeasured',
     'backend',
     'preferInt16',
@@ -239,8 +245,11 @@ it.each(Object.entries(changes))(
           notes.some(({ text }) => text.includes(toSettingName(path)))
         )
           return
-        if (!known.has(base)) known.set(base, trained(before.config))
-        expect((await trained(config)).events === (await known.get(base))?.events).toBe(false)
+        const links = path === 'evaluateAveraged' ? {} : undefined
+        if (!known.has(base)) known.set(base, trained(before.config, links))
+        expect((await trained(config, links)).events === (await known.get(base))?.events).toBe(
+          false,
+        )
       },
     )
     await fc.assert(holds, { numRuns: 4, endOnFailure: true })

@@ -289,9 +289,8 @@ describe('simulate', () => {
     )
     expect(summary.sentBytes.framing).toBeGreaterThan(0)
     expect(summary.sentBytes.framing).toBeLessThan(0.01 * summary.sentBytes.payload)
-    // Evaluations exchange models too, but these bytes count as control, not as the algorithm's
-    // traffic.
-    expect(summary.sentBytes.control).toBeGreaterThan(2 * 4 * modelBytes)
+    // Evaluations exchange models too, which costs nothing without a network.
+    expect(summary.sentBytes.control).toBe(0)
   })
 
   it('keeps the same model on all workers if the algorithm says so, and different ones if not', async () => {

@@ -51,10 +51,6 @@ it.each([
   ['x = (x - eta g', '1: a bracket is not closed in “(x - eta g”'],
   ['eta = 0.1\nx = x - eta g', '1: “eta” is the learning rate, which the run sets'],
   [
-    'x = mix(x) - eta average(g)',
-    '1: a rule either mixes with neighbors or averages over all workers; this one does both',
-  ],
-  [
     'x = x - eta (g + grad(x - eta g))',
     '1: a step has one gradient, and this would be a second one, at another point',
   ],

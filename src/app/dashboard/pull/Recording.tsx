@@ -60,6 +60,7 @@ export default function Recording({ algorithm, onRun }: Props) {
       const freeze = locateFreeze(recordings[id])
       return freeze ? { x: freeze[axis], color } : []
     })
+  const [firstSeed, secondSeed] = chosenIds.map((id) => recordings[id].seed)
   const [_comparisonRunId, algorithmRunId] = recordedPairs[algorithm]
   const algorithmName = recordedRuns[algorithmRunId].name
   return (
@@ -136,8 +137,10 @@ export default function Recording({ algorithm, onRun }: Props) {
         />
       </div>
       <p className="dim">
-        Each is one run of four simulated workers, on the same shards with Dirichlet α 0.1. Gossip
-        uses a ring.
+        Each is one run of four simulated workers, with Dirichlet α 0.1. Gossip uses a ring.{' '}
+        {firstSeed === secondSeed
+          ? 'Both have the same shards.'
+          : `These two have other shards (seeds ${firstSeed} and ${secondSeed}), which alone can change the accuracy by several points.`}
       </p>
     </>
   )

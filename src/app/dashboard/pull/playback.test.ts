@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest'
 import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
 import file from './recorded-main-job.json'
-import { type RecordedRun, type RecordedRunId, recordedRunIds } from './recorded-runs.ts'
+import {
+  type RecordedRun,
+  type RecordedRunId,
+  recordedPairs,
+  recordedRunIds,
+} from './recorded-runs.ts'
 
 const runs = file as unknown as Record<RecordedRunId, RecordedRun>
 
@@ -22,6 +27,11 @@ it.each(recordedRunIds)('%s marks the freeze of BatchNorm that its command has',
   const { command } = runs[id]
   const isMuon = id === 'with' || command.includes('--freeze-batch-norm 0.75')
   expect(locateFreeze(runs[id])?.epochs).toBeCloseTo(RECORDED_EPOCHS * (isMuon ? 0.25 : 0.7), 2)
+})
+
+it('compares runs with the same shards at first', () => {
+  for (const [rival, own] of Object.values(recordedPairs))
+    expect(runs[rival].seed).toBe(runs[own].seed)
 })
 
 it('shows runs with batches of different sizes at the same epoch', () => {

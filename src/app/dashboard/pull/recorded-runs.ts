@@ -7,6 +7,7 @@ import type { PullFrame } from '../../record/pull/plane.ts'
 
 export interface RecordedRun {
   command: string
+  seed: number
   parametersSha256: string
   /** the step from which BatchNorm uses fixed statistics; null if it never does */
   freezeStep: number | null
@@ -18,7 +19,9 @@ export interface RecordedRun {
 
 /**
  * The keys are those of the JSON file: `with` and `without` refer to gradient tracking. `flags` are
- * passed in addition to `--recipe cifar10-resnet20`.
+ * passed in addition to `--recipe cifar10-resnet20`. Controls have the learning rates that held-out
+ * trials chose for them. Of the four seeds in docs/results/ump-night.json, seed 1 has the leads of
+ * GT-DSUM that are closest to their means, so its pairs have that seed.
  */
 export const recordedRuns = {
   with: {
@@ -32,27 +35,28 @@ export const recordedRuns = {
     flags:
       '--algorithm d-psgd --optimizer muon --optimizer-matrix-beta 0.8 --learning-rate 0.015 --schedule linear --batch-size 64 --freeze-batch-norm 0.75',
     takeaway:
-      'Each worker follows its own gradient, and gossip undoes most of its step. Optimizer and learning rate are GT-Muon’s.',
+      'Each worker follows its own gradient, and gossip undoes most of its step. It has GT-Muon’s optimizer, and a tuned learning rate.',
   },
   'd-sum': {
     name: 'D-SUM',
-    flags: '--algorithm d-sum',
+    flags: '--algorithm d-sum --seed 1',
     takeaway: 'Each worker takes local steps with momentum, and then gossips its model.',
   },
   'gt-dsum': {
     name: 'GT-DSUM',
-    flags: '--algorithm gt-dsum',
+    flags: '--algorithm gt-dsum --seed 1',
     takeaway:
       'A tracker corrects each local step. Models and trackers are gossiped, but not the momentum.',
   },
   'gt-dsum-without': {
     name: 'GT-DSUM without tracking',
-    flags: '--algorithm gt-dsum --tracking-strength 0',
-    takeaway: 'This control still sends GT-DSUM’s tracker, but does not use it.',
+    flags: '--algorithm gt-dsum --tracking-strength 0 --learning-rate 0.16 --seed 1',
+    takeaway:
+      'This control still sends GT-DSUM’s tracker, but does not use it. Its learning rate is tuned.',
   },
   'pr-sgd-m': {
     name: 'PR-SGD-Momentum',
-    flags: '--algorithm pr-sgd-m',
+    flags: '--algorithm pr-sgd-m --seed 1',
     takeaway: 'After their local steps, all workers average their models and momenta.',
   },
   gmc: {

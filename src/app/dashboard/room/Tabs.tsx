@@ -14,6 +14,7 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
+import { lazyExport } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 import {
   findAwaitedNeighbor,
@@ -23,12 +24,13 @@ import {
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { BackendLine } from './BackendLine.tsx'
 import { ConnectionHelpButton } from './ConnectionHelpButton.tsx'
-import { LinkTable } from './LinkTable.tsx'
 import { reachTexts } from './reach-texts.ts'
 import { TabRow } from './TabRow.tsx'
 import './cluster.css'
 import { NativeSelect, Progress, Stack, UnstyledButton } from '@mantine/core'
-import { memo, useEffect, useId, useRef, useState } from 'react'
+import { memo, Suspense, useEffect, useId, useRef, useState } from 'react'
+
+const LinkTable = lazyExport(() => import('./LinkTable.tsx'), 'LinkTable')
 
 /** Says why this tab cannot enter the room. Renders nothing if there is no problem. */
 export function RoomProblem() {
@@ -90,7 +92,7 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
           />
         ))}
       </ul>
-      {isDetailed && <LinkTable />}
+      <Suspense>{isDetailed && <LinkTable />}</Suspense>
       {(isDetailed || hasFaults) && !run?.simulation && !isLockedByOtherTab(room) && (
         <FaultInjection />
       )}

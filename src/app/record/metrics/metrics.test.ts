@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { parseRunConfig } from '../../../engine/index.ts'
 import {
   evaluationEvent,
   finishedEvent,
   stepEvent,
 } from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent, StepEvent } from '../../../engine/index.ts'
+import { parseRunConfig } from '../../../engine/index.ts'
 import { accuracyChart, testBitsChart } from '../charts/accuracy.ts'
 import { communicationChart } from '../charts/bytes.ts'
 import { consensusChart } from '../charts/consensus.ts'

@@ -28,7 +28,12 @@ const small = { workers: 4, trainImages: 80, testImages: 10, steps: 6, batchSize
 /** @param links a simulated network, on which evaluations cost traffic as in tabs */
 async function train(settings: RunConfigInput, links?: object) {
   const config = parseRunConfig({ ...small, ...settings })
-  const { summary, events } = await simulateWithEvents(simulate, { run: 'test', config, backend, links })
+  const { summary, events } = await simulateWithEvents(simulate, {
+    run: 'test',
+    config,
+    backend,
+    links,
+  })
   const metrics = createMetricsStore(events)
   const parameters = metrics.listWorkers()[0].finished?.parameters ?? null
   const run = { config, parameters, workerCount: config.workers }
@@ -88,7 +93,10 @@ it('returns no link bytes if workers forward for others, or if steps of a time-v
 })
 
 it('stacks the same bytes as the summary, and adds control messages once the run has finished', async () => {
-  const { summary, events, readLastRow, toTotalBytes } = await train({ algorithm: { id: 'gt-dsum', localSteps: 2 } }, {})
+  const { summary, events, readLastRow, toTotalBytes } = await train(
+    { algorithm: { id: 'gt-dsum', localSteps: 2 } },
+    {},
+  )
   const { byKind, payload, framing, control } = summary.sentBytes
   const last = readLastRow()
   expect(control).toBeGreaterThan(0)

@@ -359,6 +359,17 @@ export const describeCommonSettings = (configs: readonly RunConfig[]): string[] 
     )
     .map(({ path, values }) => `${getFieldLabel(path)}: ${formatSettingValue(path, values[0])}`)
 
+/** A run without a budget or a target is not named after what it lacks. */
+const isUnusedGoal = ({
+  path,
+  value,
+  defaultValue,
+}: {
+  path: string
+  value: string
+  defaultValue: string
+}) => ['megabytes', 'targetAccuracy', 'stopAtTarget'].includes(path) && value === defaultValue
+
 /**
  * Names each configuration among the others by what differs between them: "GT-DSUM, Dirichlet α
  * 0.1, Seed 43".
@@ -387,7 +398,9 @@ export function nameByDifferences(configs: readonly RunConfig[]): string[] {
     configs.map((_, i) =>
       namedSettings
         .flatMap(({ path, fields, values }) =>
-          fields[i] ? formatLabeledValue(path, fields[i].value, values) : [],
+          fields[i] && !isUnusedGoal(fields[i])
+            ? formatLabeledValue(path, fields[i].value, values)
+            : [],
         )
         .join(', '),
     )

@@ -33,7 +33,7 @@ function sumsOf(metrics: MetricsStore) {
     means: Array.from({ length: means.length }, (_, row) => [
       means.count(row),
       means.mean(row, 'loss'),
-      means.mean(row, 'bytes'),
+      means.mean(row, 'seconds'),
     ]),
     workers: metrics.listWorkers().map(({ rank, step, classAccuracies, finished }) => ({
       rank,

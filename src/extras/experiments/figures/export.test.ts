@@ -86,9 +86,10 @@ it('bytes are on a logarithmic axis, which leaves out what sent nothing; a singl
   const curve = [{ ...run.curve[0], step: 5, sentBytes: 0 }, ...run.curve]
   const { figure, caption } = buildMethodFigure([{ ...method, runs: [{ curve }] }], 'megabytes')
   expect(figure.lines[0].points).toEqual([
-    { x: 1, y: 30 },
-    { x: 2, y: 50 },
+    { x: 1 / 8, y: 30 },
+    { x: 2 / 8, y: 50 },
   ])
+  expect(figure.x.label).toBe('MB uploaded per worker')
   expect(caption).toMatch(/Each line is a single run\.$/)
 })
 

@@ -21,6 +21,7 @@ import {
 import { splitExamples } from '../pipeline/split.ts'
 import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
 import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
+import type { ColumnChoice } from '../tables/column-choice.ts'
 import { encodeTable, selectHeldOutRows } from '../tables/encode.ts'
 import {
   computeColumnImportance,
@@ -29,7 +30,6 @@ import {
   scoreTableModel,
   type TableModel,
 } from '../tables/findings.ts'
-import type { ColumnChoice } from '../tables/match-tables.ts'
 import { generateFlats } from '../tables/tables.fixture.ts'
 import { ownDataSource } from './index.ts'
 

@@ -5,7 +5,7 @@ import { createWorkersFromModel, formatParentSetting } from '../../../cluster/in
 import { parseRunConfig, type RunConfigInput, type TrainedModel } from '../../../engine/index.ts'
 import { chooseColumns } from '../room/index.ts'
 import { nameClass, removeClass } from '../room/taught-classes.ts'
-import type { ColumnChoice } from '../tables/match-tables.ts'
+import type { ColumnChoice } from '../tables/column-choice.ts'
 import { configureTables, useNextTables } from './tables/room-tables.ts'
 import { protectLaunch } from './terms/protect-launch.ts'
 

@@ -22,8 +22,9 @@ import {
   type TableLayout,
 } from '../../../engine/index.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
+import type { ColumnChoice } from '../tables/column-choice.ts'
 import { encodeTable } from '../tables/encode.ts'
-import { type ColumnChoice, matchTables, type TableMatch } from '../tables/match-tables.ts'
+import { matchTables, type TableMatch } from '../tables/match-tables.ts'
 import { type AgreedLayout, measureNoisyLayout } from '../tables/noisy/layout.ts'
 import { askLocalOwners } from '../tables/noisy/questions.ts'
 import { getTableOutline, MIN_ROWS_PER_CATEGORY } from '../tables/outline.ts'

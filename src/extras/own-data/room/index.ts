@@ -11,7 +11,7 @@ import {
   type ColumnChoice,
   columnChoiceSchema,
   isCompatibleWithLayout,
-} from '../tables/match-tables.ts'
+} from '../tables/column-choice.ts'
 import { outlineSchema } from '../tables/outline.ts'
 import { getModelRelay } from './model-relay.ts'
 import {

@@ -14,13 +14,9 @@ import {
 } from '../../../engine/index.ts'
 import { computeValidationSums, createEmptyValidationSums } from '../pipeline/validation.ts'
 import { auditSpellings } from '../tables/audit.ts'
+import { type ColumnChoice, isCompatibleWithLayout } from '../tables/column-choice.ts'
 import { encodeTable } from '../tables/encode.ts'
-import {
-  type ColumnChoice,
-  type ColumnSelection,
-  isCompatibleWithLayout,
-  matchTables,
-} from '../tables/match-tables.ts'
+import { type ColumnSelection, matchTables } from '../tables/match-tables.ts'
 import { type AgreedLayout, measureNoisyLayout } from '../tables/noisy/layout.ts'
 import { getTableOutline, outlineSchema } from '../tables/outline.ts'
 import { buildTableLayout, computeTableSums } from '../tables/sums.ts'

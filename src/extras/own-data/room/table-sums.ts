@@ -39,8 +39,8 @@ import {
 } from '../../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 import { configureUserDataRun } from '../pipeline/prepare.ts'
+import type { ColumnChoice } from '../tables/column-choice.ts'
 import {
-  type ColumnChoice,
   guessLabelColumn,
   matchTables,
   type NamedOutline,

@@ -9,17 +9,15 @@
 
 import { z } from 'zod'
 import {
-  type ColumnLayout,
   compareNames,
   didYouMean,
-  MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   MAX_COLUMNS,
   MAX_FEATURES,
   notationSchema,
   sum,
-  type TableLayout,
 } from '../../../engine/index.ts'
+import { type ColumnChoice, MIN_TABLE_ROWS, nameSchema } from './column-choice.ts'
 import { mergeNotations } from './notation.ts'
 import {
   isNamedAsId,
@@ -30,22 +28,6 @@ import {
 } from './outline.ts'
 import { createNameLookup, MAX_ENCODED_TABLE_BYTES, toNameKey } from './table.ts'
 import { findConversionFactor } from './units.ts'
-
-const nameSchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
-
-/** The user's choices about the columns. */
-export const columnChoiceSchema = z.object({
-  /** the column to predict */
-  label: nameSchema,
-  /** whether to predict a number rather than a class; guessed from the column if absent */
-  isNumber: z.boolean().optional(),
-  /** columns to leave out */
-  ignored: z.array(nameSchema).max(MAX_COLUMNS).optional(),
-  /** columns to use although they look like ids */
-  kept: z.array(nameSchema).max(MAX_COLUMNS).optional(),
-})
-
-export type ColumnChoice = z.output<typeof columnChoiceSchema>
 
 const selectedColumnSchema = z.union([
   z.object({
@@ -103,9 +85,6 @@ export interface TableMatch {
   /** why nothing can be learned, as a sentence */
   problem: string | null
 }
-
-/** Fewest rows with which a table takes part. */
-export const MIN_TABLE_ROWS = 10
 
 export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoice): TableMatch {
   const candidates = tables.map(({ name, outline }, position) => ({
@@ -387,27 +366,6 @@ function listOwners(
       ? [...owners.slice(0, MAX_OWNERS_NAMED - 1), `${owners.length - MAX_OWNERS_NAMED + 1} others`]
       : owners
   return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${names.at(-1)}` : names[0]
-}
-
-/**
- * Returns whether a table has all columns of a run, of the same kinds, so that it can take part.
- */
-export function isCompatibleWithLayout(
-  { rows, columns: tableColumns }: Outline,
-  { label, columns }: TableLayout,
-): boolean {
-  const findColumn = createNameLookup(tableColumns)
-  const hasColumn = ({ name, kind }: ColumnLayout) =>
-    kind === 'category'
-      ? findColumn(name)?.categories !== undefined
-      : findColumn(name)?.kind === kind
-  const classes = new Set(findColumn(label.name)?.categories?.map(toNameKey))
-  // A schema lists no classes.
-  const hasClass =
-    label.kind !== 'category' ||
-    classes.size === 0 ||
-    label.categories.some((name) => classes.has(toNameKey(name)))
-  return rows >= MIN_TABLE_ROWS && hasClass && [label, ...columns].every(hasColumn)
 }
 
 const LABEL_NAME_PATTERN = /^(label|class|target|outcome|result|y)$/i

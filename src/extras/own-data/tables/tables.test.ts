@@ -10,8 +10,9 @@ import {
   quantizeFeature,
 } from '../../../engine/index.ts'
 import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
+import type { ColumnChoice } from './column-choice.ts'
 import { encodeTable } from './encode.ts'
-import { type ColumnChoice, guessLabelColumn, matchTables } from './match-tables.ts'
+import { guessLabelColumn, matchTables } from './match-tables.ts'
 import { getTableOutline, outlineSchema } from './outline.ts'
 import { addTableSums, computeTableSums, recoverSumsFromLimbs, splitSumsIntoLimbs } from './sums.ts'
 import { selectTableRows, type Table } from './table.ts'

@@ -50,18 +50,18 @@ export const gossipLesson: LessonInput = {
       panels: ['consensus'],
       watch:
         'the consensus distance, compared with the lettered line of the previous run. Learning pulls the models apart; gossip pulls them together.',
-      seen: 'It stays at about 0.2, a quarter of where the run without gossip ends. At that distance, learning and gossip balance each other.',
+      seen: 'It stays at about 0.22, a quarter of where the run without gossip ends. At that distance, learning and gossip balance each other.',
       config: { topology: 'ring' },
     },
     {
       title: 'More links',
       text: [
-        'A single number says how fast gossip brings models together: the spectral gap, shown under “Latest numbers” below the charts. It is 1 minus the second-largest absolute eigenvalue of W. Each round of gossip shrinks disagreement at least by the factor 1 − gap.',
+        'A single number says how fast gossip brings models together: the spectral gap, shown under “Latest numbers”. It is 1 minus the second-largest absolute eigenvalue of W. Each round of gossip shrinks disagreement at least by the factor 1 − gap.',
         'On a torus, every worker has four neighbors; on a complete graph, all the others.',
       ],
       panels: ['consensus', 'numbers'],
       watch: 'where the curve levels off, and the spectral gap under “Latest numbers”.',
-      seen: 'On the torus, the spectral gap is 0.4 instead of 0.089 on the ring, and the consensus distance about 0.1 instead of 0.2. On the complete graph the gap is 1, and all models are equal after each round. Its curve disappears because a logarithmic axis cannot show zero. Accuracy is still low: thirty steps are enough for consensus, but not for learning.',
+      seen: 'On the torus, the spectral gap is 0.4 instead of 0.089 on the ring, and the consensus distance about 0.14 instead of 0.22. On the complete graph the gap is 1, and all models are equal after each round. Its line “at evaluations” lies at 0. The thin line shows how far the models drift within one step. Accuracy is still low: thirty steps are enough for consensus, but not for learning.',
       config: {},
       trials: [
         { label: 'Bend the ring into a torus', config: { topology: 'torus' } },
@@ -76,10 +76,10 @@ export const gossipLesson: LessonInput = {
       ],
       panels: ['consensus', 'bytes'],
       watch: 'both the bytes and the consensus distance, compared with earlier runs.',
-      seen: 'It sends as much as the torus, 3.7 MB per worker, and has the same spectral gap of 0.4 and the same consensus distance of about 0.1. The ring took 1.8 MB, the complete graph 10 MB. With twelve workers the torus is just as good; with more workers, its gap shrinks faster.',
+      seen: 'It sends as much as the torus, 3.7 MB per worker, and has the same spectral gap of 0.4 and the same consensus distance of about 0.14. The ring took 1.8 MB, the complete graph 10 MB. With twelve workers the torus is just as good; with more workers, its gap shrinks faster.',
       trials: [{ label: 'Try the exponential graph', config: { topology: 'exponential' } }],
     },
   ],
   conclusion:
-    'Without communication, models drift apart. Gossip holds them together, although no worker ever sees all of them: the consensus distance stayed at 0.2 on the ring instead of 0.8, and at 0.1 with twice as many links. Every link costs bytes, so a good graph brings models together with few links. That is what the spectral gap measures.',
+    'Without communication, models drift apart. Gossip holds them together, although no worker ever sees all of them: the consensus distance stayed at 0.22 on the ring instead of 0.8, and at 0.14 with twice as many links. Every link costs bytes, so a good graph brings models together with few links. That is what the spectral gap measures.',
 }

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { formatRunsCsv } from '../../table/csv.ts'
 import { countTrainedExamples } from '../../../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput } from '../../../../engine/index.ts'
 import { formatRepeatSweep } from '../../../../library/index.ts'
@@ -13,12 +12,9 @@ import { listPlanKeys, planSweep } from '../../sweep/plan.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 import { computeRunKey } from '../../sweep/run-key.ts'
-import {
-  buildSweepTable,
-  estimateMean,
-  formatRowSettings,
-} from '../../sweep/table.ts'
+import { buildSweepTable, estimateMean, formatRowSettings } from '../../sweep/table.ts'
 import { countRuns, findBestCandidate, type RunRecord } from '../../sweep/tuning.ts'
+import { formatRunsCsv } from '../../table/csv.ts'
 import { readSweepFile } from './read.ts'
 
 let folder: string

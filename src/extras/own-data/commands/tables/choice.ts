@@ -16,7 +16,8 @@ import {
   type TableLayout,
 } from '../../../../engine/index.ts'
 import { toFlag } from '../../../../library/index.ts'
-import { type ColumnChoice, guessLabelColumn } from '../../tables/match-tables.ts'
+import type { ColumnChoice } from '../../tables/column-choice.ts'
+import { guessLabelColumn } from '../../tables/match-tables.ts'
 import { getTableOutline } from '../../tables/outline.ts'
 import type { ReadOptions } from '../../tables/read/index.ts'
 import {

@@ -5,19 +5,19 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { listSweepMethods } from '../../../experiments/figures/methods.ts'
-import { formatFullTable } from '../../../experiments/table/text.ts'
 import { createSimulateCommand } from '../../../../cli/commands/simulate.ts'
 import type { RunStart } from '../../../../cli/extras.ts'
 import { buildTableRecipe, parseRunConfig, parseTableLayout } from '../../../../engine/index.ts'
 import { buildRepeatCommand, formatRepeatSweep } from '../../../../library/index.ts'
 import { commandExtras } from '../../../commands.ts'
 import { attachUserData } from '../../../experiments/commands/sweep/user-data.ts'
+import { listSweepMethods } from '../../../experiments/figures/methods.ts'
 import { listPlanKeys, planSweep } from '../../../experiments/sweep/plan.ts'
 import { readSweep } from '../../../experiments/sweep/read-sweep.ts'
 import { runRecordSchema } from '../../../experiments/sweep/sweep-summary.ts'
 import { buildSweepTable } from '../../../experiments/sweep/table.ts'
 import type { RunRecord } from '../../../experiments/sweep/tuning.ts'
+import { formatFullTable } from '../../../experiments/table/text.ts'
 import { agreeOnLayoutLocally } from '../../pipeline/table-source.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import { exampleTables } from '../../tables/examples.ts'
@@ -238,7 +238,9 @@ it('a sweep of a regression tunes by R² and shows it, also where it is negative
     { tuned: { learningRate: 0.3 }, accuracy: { mean: -0.5 }, r2: { mean: -0.5 } },
   ])
   expect(runRecordSchema.shape.accuracy.parse(trials[0][1].accuracy)?.averaged).toBe(-2)
-  const runs = [{ ...record(best.runs[0].key, -0.5)[1], purpose: 'result', settings: {}, curve: [] }]
+  const runs = [
+    { ...record(best.runs[0].key, -0.5)[1], purpose: 'result', settings: {}, curve: [] },
+  ]
   expect(formatFullTable(listSweepMethods({ table: found, runs }))).toMatch(/R² \(%\).*-50\.0/s)
 })
 

@@ -11,8 +11,8 @@ import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { auditSpellings, auditTable } from '../../tables/audit.ts'
+import type { ColumnChoice } from '../../tables/column-choice.ts'
 import type {
-  ColumnChoice,
   ColumnSelection,
   LeftOutColumn,
   NamedOutline,
