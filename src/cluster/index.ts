@@ -81,6 +81,7 @@ export {
   estimateStartUpSeconds,
   estimateTrainingSeconds,
   estimateWebRtcSecondsPerStep,
+  isBriefRun,
   isPacedByWebRtc,
   wouldBenefitFromCompression,
 } from './limits/duration.ts'

@@ -65,9 +65,12 @@ export async function readInterruptedRun(
 async function readRunFolder(folder: string, flags: ResumeFlags): Promise<OpenedCheckpoint> {
   const summaryFile = path.join(folder, 'summary.json')
   const summary = await readRunSummary(folder)
+  const configFile = path.join(folder, 'config.json')
   if (!summary)
     throw new ResultsError(
-      `--resume got ${JSON.stringify(folder)}, which is no folder of a run: it has no summary.json`,
+      (await stat(configFile).catch(() => null))
+        ? `the run in ${folder} ended before it was first saved. To begin anew, give --config ${quoteShellWord(configFile)} instead of --resume`
+        : `--resume got ${JSON.stringify(folder)}, which is no folder of a run: it has no summary.json`,
     )
   const { status } = summary
   // Two processes must not write to the same folder. If the summary changes during this wait,

@@ -311,6 +311,8 @@ describe('results on disk', () => {
     await expect(readInterruptedRun(stopped)).rejects.toThrow(
       /saved-run.npz is damaged, or was cut off/,
     )
+    await rm(path.join(stopped, 'summary.json'))
+    await expect(readInterruptedRun(stopped)).rejects.toThrow(/To begin anew, give --config .*json/)
   })
 
   it('are whole if the run ends while it is being saved', async () => {

@@ -4,6 +4,8 @@
  */
 
 import {
+  buildBaseModel,
+  getModality,
   parseChoices,
   type RunConfig,
   type RunSpeed,
@@ -63,6 +65,15 @@ export function estimateStartUpSeconds(workerCount: number, pace: DevicePace): n
   const turns = pace.isSimulated ? 1 : Math.max(1, workerCount / pace.threads)
   return turns * START_UP_SECONDS_PER_WORKER * pace.speed.cpuSlowdown
 }
+
+/** Examples times parameters that one core computes in about the time that a thread needs to start. */
+const BRIEF_RUN_WORK = 1e7
+
+/** Whether a simulation would be over before further threads could help with it. */
+export const isBriefRun = (config: RunConfig): boolean =>
+  !getModality(config).needsBackbone &&
+  (countTrainedExamples(config) + countEvaluatedExamples(config)) * buildBaseModel(config).size <
+    BRIEF_RUN_WORK
 
 /** Whether tabs of one browser would exchange for longer than they compute. */
 export const isPacedByWebRtc = (config: RunConfig, pace: DevicePace): boolean =>

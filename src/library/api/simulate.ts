@@ -1,10 +1,15 @@
 /*
- * Implements the library's `simulate`: it trains all workers of a run in one thread, on a built-in
- * data set or on the program's own data.
+ * Implements the library's `simulate`: it trains all workers of a run on this computer, on a
+ * built-in data set or on the program's own data.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { RunningSummary, toModelWithProvenance, type WorkerEvent } from '../../cluster/index.ts'
+import {
+  isBriefRun,
+  RunningSummary,
+  toModelWithProvenance,
+  type WorkerEvent,
+} from '../../cluster/index.ts'
 import {
   ConfigError,
   getDataTraits,
@@ -105,7 +110,7 @@ export function runSimulation(
         (message) => reject(new Error(message)),
         datasetsUrl,
       )
-      trainingThread.post({ type: 'cores', maxCount: environment.cores })
+      trainingThread.post({ type: 'cores', maxCount: isBriefRun(config) ? 1 : environment.cores })
       trainingThread.post({
         type: 'simulate',
         run: runId,

@@ -38,6 +38,8 @@ type Size = Pick<Pixels, 'width' | 'height'>
  * round differently anyway.
  */
 const REDUCED_JPEG_SIDE = 392
+/** Other formats keep their exact pixels up to this side length, which limits the memory. */
+const MAX_EXACT_SIDE = 4_096
 
 /**
  * Reads images of any common format, center-crops them, and scales them to a model's input shape.
@@ -97,11 +99,8 @@ async function decodeImage(
   const decodeWithSharp = async (sharpImage: Sharp): Promise<Uint8Array> => {
     // Applies the EXIF orientation.
     sharpImage.rotate()
-    if (isJpeg)
-      sharpImage.resize(REDUCED_JPEG_SIDE, REDUCED_JPEG_SIDE, {
-        fit: 'outside',
-        withoutEnlargement: true,
-      })
+    const side = isJpeg ? REDUCED_JPEG_SIDE : MAX_EXACT_SIDE
+    sharpImage.resize(side, side, { fit: 'outside', withoutEnlargement: true })
     const { data, info } = await sharpImage
       .toColorspace('srgb')
       .raw()
