@@ -35,8 +35,9 @@ const thresholds = Float64Array.from(
 /** Returns the byte whose value is nearest. NaN becomes 0. */
 export function quantizeFeature(value: number): number {
   const magnitude = Math.abs(value)
-  let steps = 0 // found by binary search
+  // This binary search uses comparisons as numbers, because no processor could predict its branches.
+  let steps = 0
   for (let jump = 64; jump > 0; jump >>= 1)
-    if (magnitude > thresholds[steps + jump - 1]) steps += jump
-  return value < 0 ? ZERO_BYTE - steps : ZERO_BYTE + steps
+    steps += jump * Number(magnitude > thresholds[steps + jump - 1])
+  return ZERO_BYTE + steps * (1 - 2 * Number(value < 0))
 }

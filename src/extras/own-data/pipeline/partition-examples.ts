@@ -129,9 +129,10 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     toTypedArrays(shardPositionsByRank),
     config,
   )
-  const unassignedCount =
-    trainPositions.length -
-    new Set((listedTestIndices ? shardPositionsByRank : assignedPositionsByRank).flat()).size
+  const isAssigned = new Uint8Array(allExamples.labels.length)
+  for (const positionList of listedTestIndices ? shardPositionsByRank : assignedPositionsByRank)
+    for (const position of positionList) isAssigned[position] = 1
+  const unassignedCount = trainPositions.filter((position) => !isAssigned[position]).length
   const notes = [
     unassignedCount > 0 &&
       `Left out ${unassignedCount} of the ${examplesNoun}, which the partition gives to no worker.`,
