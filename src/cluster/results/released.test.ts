@@ -61,7 +61,12 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
     backend: await openBackend(await chooseBackend('simd')),
     onEvent: (event) => events.push(event),
   })
-  expectKept(summary, { ...summaryBefore, config: readPastConfig(summaryBefore.config) })
+  // The RCC is a number or null in every release. That one computed none for gossip.
+  expectKept(summary, {
+    ...summaryBefore,
+    config: readPastConfig(summaryBefore.config),
+    relativeCommunicationCost: 0,
+  })
   for (const type of ['step', 'evaluation', 'finished'])
     expectKept(
       events.filter((event) => event.type === type),

@@ -8,8 +8,8 @@ it('a curve is the mean over the seeds, with a band from the worst to the best; 
     readSweepSummary(JSON.stringify(createRunningSweep)),
   )
   expect(dSum.points).toMatchObject([
-    { step: 10, sentBytes: 1e6 / 8, mean: 0.4, low: 0.3, high: 0.5 },
-    { step: 20, sentBytes: 2e6 / 8, mean: 0.6, low: 0.5, high: 0.7 },
+    { step: 10, sentBytes: 1e6 / 4, mean: 0.4, low: 0.3, high: 0.5 },
+    { step: 20, sentBytes: 2e6 / 4, mean: 0.6, low: 0.5, high: 0.7 },
   ])
   expect(gtDsum.points.at(-1)?.mean).toBeCloseTo(gtDsum.row.accuracy?.mean ?? 0)
   expect(cser.points).toEqual([])
