@@ -183,7 +183,7 @@ describe('a sweep', () => {
     ['base: {\n', /sweep.yaml:2:1: is no YAML/],
     [
       'axis: {}',
-      /sweep.yaml:1:1 axis: unknown part; allowed: name, version, base, axes, tune, controls, trialLength. Did you mean axes\?$/,
+      /sweep.yaml:1:1 axis: unknown part; allowed: name, version, base, rows, axes, tune, controls, trialLength. Did you mean axes\?$/,
     ],
     ['version: 99', /sweep.yaml:1:10 version: got 99; allowed: whole numbers, 1 to \d+$/],
     ['version: 11\naxes: { shift: [blur] }', /axes.shift: has been renamed; write featureSkew$/],
@@ -224,7 +224,7 @@ describe('a sweep', () => {
       'base: { algorithm: { id: d-sum, s: x } }',
       /sweep.yaml:1:33 base.algorithm.s: got "x"; allowed: /,
     ],
-    ['base: { epochs: 2, steps: 3 }', /sweep.yaml:1:9 base.epochs: got 2, but steps say already/],
+    ['base: { epochs: 2, steps: 3 }', /sweep.yaml:1:9 base.epochs: got 2, but steps says already/],
     [
       'base: { algorithm: d-psgd, algorithm.localSteps: 2 }',
       /sweep.yaml:1:28 base.algorithm.localSteps: got 2, but no algorithm of/,
@@ -333,7 +333,10 @@ describe('the table', () => {
         ({ key: `run ${i}`, settings: { 'algorithm.rule': rule } }) as unknown as RunRecord,
     )
     const rows: Record<string, string>[] = parse(formatRunsCsv(records), { columns: true })
-    expect(rows.map((row) => row['algorithm.rule'])).toEqual(rules)
+    expect(rows.map((row) => row['algorithm.rule'])).toEqual([
+      rules[0],
+      'm = g, x = x - "eta" m',
+    ])
   })
 
   it('computes Student’s t beyond its table: 2.08596 for 20 degrees of freedom', () => {

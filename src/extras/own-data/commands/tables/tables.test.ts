@@ -379,6 +379,6 @@ it('trains, reports its results, continues from the model, predicts rows, and ru
     'axes: { algorithm: [fedavgm, d-sum] }',
   ])
   expect(lab('sweep', sweep, '--threads', '1', '--out', path.join(root, 'sweep')).stdout).toMatch(
-    /fedavgm +\| 1 +\| (9\d|100).*\n\| d-sum +\| 1 +\| (9\d|100)/,
+    /FedAvgM +\| (9\d|100).*\n\| D-SUM +\| (9\d|100)/,
   )
 })
