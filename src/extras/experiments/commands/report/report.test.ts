@@ -28,7 +28,7 @@ async function writeSweep(name: string): Promise<void> {
   const sentBytes = { payload: 2e6, framing: 0, control: 0 }
   const accuracyAt = (row: number, seed: number) => 0.6 - row / 100 + seed / 50
   const runs = plan.rows.flatMap(({ candidates }, row) =>
-    candidates[0].runs.map(({ key, settings }, seed) => {
+    candidates[0].runs.map(({ key, settings, config }, seed) => {
       const averaged = accuracyAt(row, seed)
       return {
         key,
@@ -38,7 +38,7 @@ async function writeSweep(name: string): Promise<void> {
         message: null,
         diverged: false,
         machine: null,
-        steps: 1,
+        steps: config.steps,
         seconds: 1,
         accuracy: { averaged, mean: averaged, worst: averaged },
         consensusDistance: 0,
@@ -132,11 +132,10 @@ it('keeps a page whose report was edited, and gives every sweep and page its own
 it('marks the local models of runs that end in the middle of a round', async () => {
   await writeSweep('ump')
   const [sweep] = await readSweepResults(folder)
-  const [[key, config]] = sweep.configs
-  const configs = new Map(sweep.configs).set(key, { ...config, steps: config.steps + 1 })
   expect(buildReport([sweep], 'figures').page).not.toContain('middle of a round')
-  const { page } = buildReport([{ ...sweep, configs }], 'figures')
-  expect(page.match(/^\| ring .* \* +\|/gm)).toHaveLength(1)
+  sweep.summary.runs[0].steps++
+  const { page } = buildReport([sweep], 'figures')
+  expect(page.match(/^\| .* † +\|/gm)).toHaveLength(1)
   expect(page).toContain('These runs end in the middle of a round.')
 })
 
@@ -208,9 +207,9 @@ it('compares rows with different tuned settings, and leaves the rows out on requ
     path.join(projectFolder, 'docs/results/server-steps-night.json'),
   )
   expect(buildReport(sweeps, 'figures').page).toMatch(
-    /\| fedavgm .*, of 0\.05 and 0\.1, .*\| -6\.6 \[/,
+    /\| FedAvgM .*\| -6\.6 \[.*, of 0\.05 and 0\.1, /,
   )
   const { page } = buildReport(sweeps, 'figures', false)
   expect(page).toContain('| FedAvgM is ahead of FedAvg | not decided |')
-  expect(page).not.toMatch(/\| fedavgm /)
+  expect(page).not.toMatch(/\| FedAvgM +\|/)
 })

@@ -333,10 +333,7 @@ describe('the table', () => {
         ({ key: `run ${i}`, settings: { 'algorithm.rule': rule } }) as unknown as RunRecord,
     )
     const rows: Record<string, string>[] = parse(formatRunsCsv(records), { columns: true })
-    expect(rows.map((row) => row['algorithm.rule'])).toEqual([
-      rules[0],
-      'm = g, x = x - "eta" m',
-    ])
+    expect(rows.map((row) => row['algorithm.rule'])).toEqual([rules[0], 'm = g, x = x - "eta" m'])
   })
 
   it('computes Student’s t beyond its table: 2.08596 for 20 degrees of freedom', () => {

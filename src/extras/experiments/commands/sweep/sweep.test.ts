@@ -195,7 +195,7 @@ it('fails a run that cannot fit into the memory, and trains the others', async (
   ])
 })
 
-it('records the skew of the shards, and the relative communication cost of runs with global averages', async () => {
+it('records the skew of the shards, and the relative communication cost of every run', async () => {
   const shards = 'workers: 2, partition: classes, classesPerWorker: 1, trainImages: 100'
   await writeFile(
     file,
@@ -208,7 +208,8 @@ it('records the skew of the shards, and the relative communication cost of runs 
   const costs = Object.fromEntries(
     runs.map((run) => [run.settings.algorithm, run.relativeCommunicationCost]),
   )
-  expect(costs).toEqual({ dmsgd: 1, 'd-psgd': undefined })
+  // Two workers that gossip send two vectors in a step. With a server, its answer is the third.
+  expect(costs).toEqual({ dmsgd: 1, 'd-psgd': expect.closeTo(2 / 3) })
   for (const run of runs) expect(run.effectiveClasses).toEqual([1, 1])
 })
 
