@@ -14,6 +14,7 @@ import {
   lengthSettings,
   type RunConfig,
   readNumberInRange,
+  usesCompressor,
 } from '../../../../engine/index.ts'
 import {
   type FieldSpec,
@@ -137,11 +138,16 @@ export function listVariableFields(config: RunConfig, simulated: boolean): Field
     if (path === 'algorithm.id') return 0
     return isBasicField(path) ? 1 : 2
   }
+  const fixedPaths = [
+    'seed',
+    'links',
+    isImported(config) && 'model',
+    // In a sweep, unlike in the form, a compressor does not turn compression on.
+    !usesCompressor(config) && 'compressor.id',
+  ]
   return listShownFields(toDraft(config), simulated)
     .filter(
-      ({ path, kind }) =>
-        !['seed', 'links', isImported(config) && 'model'].includes(path) &&
-        !['lines', 'names', 'text'].includes(kind),
+      ({ path, kind }) => !fixedPaths.includes(path) && !['lines', 'names', 'text'].includes(kind),
     )
     .sort((a, b) => getSortOrder(a) - getSortOrder(b))
 }
