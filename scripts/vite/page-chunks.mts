@@ -8,6 +8,13 @@ import path from 'node:path'
 import type { Rolldown } from 'vite'
 
 const START_PAGE = 'index.html'
+/**
+ * The exchange of vectors runs in training threads. The page imports it only through the index files
+ * of its layers, and needs it only for a dry run, which it loads on demand. The exceptions are
+ * gather.ts, which also tells the page who sends to whom, and round.ts, which that file imports.
+ */
+const EXCHANGE_MODULES =
+  /\/src\/(p2p\/(exchange|memory)|cluster\/reference)\/(?!(gather|round)\.ts)/
 
 /** Returns the names of the pages that import this module, directly or through others. */
 function findImportingPages(
@@ -32,6 +39,7 @@ function chooseChunk(moduleId: string, graph: Rolldown.ChunkingContext): string 
   // These start the lab as soon as they are loaded, so no other page may get them with a shared
   // chunk.
   if (moduleId.endsWith('.html') || moduleId.endsWith('/main.tsx')) return null
+  if (EXCHANGE_MODULES.test(moduleId)) return null
   if (!findImportingPages(moduleId, graph).includes(START_PAGE)) return null
   const pages = findImportingPages(moduleId, graph, { alsoLazily: true })
   return pages.length === 1 ? 'lab' : 'common'

@@ -19,7 +19,6 @@ import {
   withGroups,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import { runQuadratic } from '../reference/quadratic-run.ts'
 import { createMixingSchedule } from '../worker/partners.ts'
 
 export interface DryRun {
@@ -81,6 +80,8 @@ export async function predictStepSeconds({
   const isGraphChanging = isTimeVarying(config.topology) || config.participation < 1
   const { id: _, ...hyperparameters } = config.algorithm
   const secondsAfterStep: number[] = []
+  // This brings all code of the exchange, which the first page does not need otherwise.
+  const { runQuadratic } = await import('../reference/quadratic-run.ts')
   await runQuadratic(
     {
       workers: workerCount,
