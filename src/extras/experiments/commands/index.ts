@@ -21,6 +21,7 @@ export const experimentCommands: CommandExtra = {
       'checks the file, lists the runs and estimates their time',
     ],
     ['sweep show results/heterogeneity', 'shows progress and results in the browser'],
+    ['sweep table results/heterogeneity --out table.tex', 'writes the table for a paper'],
     ['sweep figure results/heterogeneity --out accuracy.pdf', 'draws the accuracy for a paper'],
     [
       'sweep work --queue postgres://lab@db.example.org/lab',

@@ -1,6 +1,6 @@
 // @module-tag long
 
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, describe, expect, it, vi } from 'vitest'
 import { encodeLinkCode } from '../../../../app/base/link-code.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
@@ -18,7 +18,8 @@ import {
 } from './reported.ts'
 import { buildPlanCurves } from './results.ts'
 
-beforeAll(() => void vi.stubGlobal('location', new URL('https://lab.example/')))
+// Links are built while the tests are collected, which is before any hook runs.
+vi.stubGlobal('location', new URL('https://lab.example/'))
 afterAll(() => vi.unstubAllGlobals())
 
 /** Runs with long curves, whose digits do not compress. */
