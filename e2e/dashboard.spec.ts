@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
+import { parse } from 'csv-parse/sync'
 import { unzipSync } from 'fflate'
 import { violations } from './axe.ts'
 import { hasCifar, runLab } from './command-line.ts'
@@ -289,13 +290,15 @@ test('three clicks compare two algorithms with three seeds in real tabs; it surv
 
   const [out, events] = ['sweep', 'events'].map((name) => test.info().outputPath(name))
   expect((await runLab('sweep', await shared(page, /sweep file/), '--out', out)).code).toBe(0)
-  const { table } = JSON.parse(await readFile(`${out}/summary.json`, 'utf8'))
+  const table: Record<string, string>[] = parse(await readFile(`${out}/summary.csv`), {
+    columns: true,
+  })
   const rows = page.getByRole('region', { name: 'Results by row' }).locator('tbody tr')
   for (const i of [0, 1]) {
-    const [mean, low, high] = [table[i].accuracy.mean, ...table[i].accuracy.interval].map((value) =>
-      (100 * value).toFixed(1),
+    const [mean, deviation] = [table[i].accuracy, table[i].deviation].map((value) =>
+      (100 * Number(value)).toFixed(1),
     )
-    await expect(rows.nth(i)).toContainText(`${mean} %${low} to ${high}`)
+    await expect(rows.nth(i)).toContainText(`${mean} ± ${deviation}`)
   }
   expect((await runLab('export', out, '--tensorboard', events)).code).toBe(0)
   const zipped = Object.keys(unzipSync(await readFile(await shared(page, /TensorBoard/)))).map(

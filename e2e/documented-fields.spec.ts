@@ -11,6 +11,7 @@ const runs = [
   `--steps 12 --evaluate-every 4 --evaluate-averaged always --algorithm gt-dsum --value-bits 4 ${small}`,
   `--steps 4 --algorithm gmc --model own-layers --layers ${withBatchNorm} --freeze-batch-norm 0.5 --bandwidth-mbits 20 ${small}`,
   `--steps 4 --algorithm d-psgd --attack nan --attackers 1 ${small}`,
+  `--steps 4 --target-accuracy 0.01 ${small}`,
   `--steps 4 --differential-privacy ${small}`,
   `--steps 4 --algorithm dmsgd --secure-aggregation ${small}`,
   `--rounds 2 --algorithm fedavg --clients 10 --clients-per-round 2 ${small}`,
