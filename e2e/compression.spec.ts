@@ -48,10 +48,11 @@ test('tabs with compressed updates and a calibration end as the simulation does,
       compressDownlink: true,
     },
     { algorithm: { id: 'qg-dsum', localSteps: 2 }, valueBits: 2 },
+    { algorithm: { id: 'gt-muon' }, compressor: { id: 'low-rank', modelPeriod: 2 } },
   ] as RunConfigInput[]) {
     const inTabs = await ended(config, false)
-    // A single dense model has 680 kB.
-    expect(inTabs.payload).toBeLessThan(136_000)
+    // A single dense model has 680 kB. Low-rank trackers go over six links in each of four steps.
+    expect(inTabs.payload).toBeLessThan(config.compressor ? 24 * 68_000 : 136_000)
     const uncounted = async () =>
       (await tab.links()).map(
         ({ sent, measured }) => (measured?.sent ?? 0) - sent.payload - sent.framing - sent.control,

@@ -170,12 +170,13 @@ export interface SchemaSettings {
   /** Send compressed changes of the model instead of the model: with error feedback in global averages, and over public copies (CHOCO) in gossip */
   compressUpdates?: boolean
   /** Gradient compression: what is kept of a vector before it is sent */
-  compressor?: 'top-k' | 'sampled-top-k' | 'chunk-top-k' | 'block' | 'byte' | 'sign' | 'identity'
+  compressor?: 'top-k' | 'sampled-top-k' | 'chunk-top-k' | 'block' | 'byte' | 'sign' | 'identity' | 'low-rank'
     | { id: 'top-k'; ratio?: number }
     | { id: 'sampled-top-k'; ratio?: number; sampleShare?: number }
     | { id: 'chunk-top-k'; ratio?: number; chunkSize?: number }
     | { id: 'block'; ratio?: number; perTensor?: boolean }
     | { id: 'byte' | 'sign' | 'identity' }
+    | { id: 'low-rank'; rank?: number; modelPeriod?: number }
   /** Share k/d of the entries that are sent; above 0, at most 1 */
   compressorRatio?: number
   /** Share of the entries from which the threshold is estimated; above 0, at most 1 */
@@ -184,6 +185,10 @@ export interface SchemaSettings {
   compressorChunkSize?: number
   /** A block in each tensor of the model, as in the code of Xu and Huang, instead of one in the whole vector */
   compressorPerTensor?: boolean
+  /** Number of directions that are sent of each weight matrix; 1 to 32 */
+  compressorRank?: number
+  /** Steps from one gossip of the models to the next. Trackers are sent in every step; 1 to 16 */
+  compressorModelPeriod?: number
   /** What is kept of the residuals at an error reset; matching: the share sent at each step, times the number of steps between resets */
   resetCompressor?: 'matching' | 'top-k' | 'sampled-top-k' | 'chunk-top-k' | 'block' | 'byte' | 'sign' | 'identity'
     | { id: 'matching' | 'byte' | 'sign' | 'identity' }

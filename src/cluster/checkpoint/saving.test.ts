@@ -139,6 +139,13 @@ it.each(['gt-muon', 'gt-dsum', 'gmc'])(
     }),
 )
 
+it('GT-Muon with low-rank trackers continues between two gossips of its models', () =>
+  expectSameAfterSaving({
+    algorithm: { id: 'gt-muon' },
+    compressUpdates: true,
+    compressor: { id: 'low-rank', modelPeriod: 2 },
+  }))
+
 async function expectSameAfterSaving(input: RunConfigInput): Promise<void> {
   let saved: WorkerState[] = []
   const whole = await train(input, undefined, {

@@ -53,6 +53,14 @@ describe('a budget of megabytes', () => {
   const tracking = 'v = mix(v + g - g_before)\nx = mix(x - eta v)\nevery 4 steps: x = average(x)'
   it.each([
     [{ algorithm: 'gt-muon', valueBits: 4 }, 0.97],
+    [
+      {
+        algorithm: 'gt-muon',
+        compressUpdates: true,
+        compressor: { id: 'low-rank', modelPeriod: 2 },
+      },
+      0.97,
+    ],
     [{ algorithm: { id: 'gt-dsum', localSteps: 4, trackingStrength: 0 } }, 0.97],
     [{ algorithm: 'gt-dsum', ...topK, valueBits: 2 }, 0.95],
     [{ algorithm: 'd-psgd', ...withBatchNorm, valueBits: 4 }, 0.95],

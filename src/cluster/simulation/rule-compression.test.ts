@@ -120,6 +120,7 @@ describe('a variant of one’s own', () => {
     ['gt-muon', GT_MUON, {}],
     ['gt-muon', GT_MUON, fourBits],
     ['gt-muon', GT_MUON, topK],
+    ['gt-muon', GT_MUON, { compressUpdates: true, compressor: { id: 'low-rank' } }],
     ['d-muon', 'x = x - eta muon(average(g))', { calibrationImages: 8 }],
     ['gt-dsgd', TRACKING, topK],
   ] as const)('follows the built-in %s (%#)', async (id, rule, compression) => {

@@ -178,14 +178,15 @@ it.each([
   expect(after).toEqual(before.map((value) => expect.closeTo(value, 5)))
 })
 
-it.each(['fedavg', 'diloco', 'scaffold', 'd-muon', 'gt-dsum'])(
+it.each(['fedavg', 'diloco', 'scaffold', 'd-muon', 'gt-dsum', 'gt-muon'])(
   '%s with compressed updates survives workers who leave, return and arrive',
   async (id) => {
-    const server = id !== 'gt-dsum' && ({ aggregation: 'server', compressDownlink: true } as const)
+    const server =
+      !id.startsWith('gt-') && ({ aggregation: 'server', compressDownlink: true } as const)
     const input = {
-      algorithm: { id, ...(id !== 'd-muon' && { localSteps: 2 }) },
+      algorithm: { id, ...(!id.endsWith('muon') && { localSteps: 2 }) },
       compressUpdates: true,
-      valueBits: 2,
+      ...(id === 'gt-muon' ? { compressor: { id: 'low-rank' } } : { valueBits: 2 }),
       ...server,
     } as const
     const { finished, events } = await runWithArrivals(input, 'with its state')

@@ -2,16 +2,15 @@
  * Messages: vectors in the forms in which compressors produce them and workers send them.
  */
 
+import { expandFactors, type FactoredShape } from './low-rank.ts'
+
 /**
  * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are
  * zero. `size` is the length of the complete vector.
  */
 export type Message =
-  /**
-   * All values. A weighted sum of quantized messages also lists them as `terms`, so that a
-   * backend's kernels can add them up without decoding them first.
-   */
-  | ({ kind: 'dense'; size: number; values: Float32Array; terms?: readonly Term[] } & Quantized)
+  /** all values */
+  | ({ kind: 'dense'; size: number; values: Float32Array } & Quantized & WeightedSum)
   /** values at strictly ascending positions */
   | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
   /**
@@ -26,6 +25,16 @@ export type Message =
    * in byte i >> 3, and unused bits are zero
    */
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
+  | LowRankMessage
+
+/** Each tensor as the product of two thin matrices (low-rank.ts). */
+export interface LowRankMessage {
+  kind: 'low-rank'
+  size: number
+  shapes: readonly FactoredShape[]
+  left: CodedMessage
+  right: CodedMessage
+}
 
 /**
  * The fields of a quantized message. `codes` are the bytes that are sent in place of the rounded
@@ -41,7 +50,16 @@ export type CodedMessage = {
   size: number
   values: Float32Array
 } & Required<Quantized>
-type Term = { weight: number; message: CodedMessage }
+
+/**
+ * A weighted sum of quantized or of low-rank messages also lists them, so that a backend's kernels
+ * can add them up without decoding them first.
+ */
+interface WeightedSum {
+  terms?: readonly Term<CodedMessage>[]
+  lowRankTerms?: readonly Term<LowRankMessage>[]
+}
+type Term<Sent> = { weight: number; message: Sent }
 
 /** Options for averaging messages. */
 export interface AveragingOptions {
@@ -82,6 +100,11 @@ export function forEachValue(
       for (let i = 0; i < message.size; i++)
         callback(i, message.bits[i >> 3] & (1 << (i & 7)) ? message.scale : -message.scale)
       break
+    case 'low-rank':
+      expandFactors(message).forEach((value, i) => {
+        callback(i, value)
+      })
+      break
     default:
       message satisfies never
   }
@@ -100,6 +123,7 @@ export function listBlockPositions(edges: Uint32Array): Uint32Array {
 
 /** Returns the complete vector. */
 export function decodeMessage(message: Message): Float32Array {
+  if (message.kind === 'low-rank') return expandFactors(message)
   const values = new Float32Array(message.size)
   forEachValue(message, (index, value) => {
     values[index] = value
@@ -125,6 +149,8 @@ export function countScalars(message: Message): number {
       return message.size / 4 + 1
     case 'sign':
       return message.size / 32 + 1
+    case 'low-rank':
+      return countScalars(message.left) + countScalars(message.right)
     default:
       message satisfies never
       throw new Error('unreachable')

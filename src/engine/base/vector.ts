@@ -60,6 +60,8 @@ export interface Vector {
    * from `start` on.
    */
   sketchInto?(out: Vector, start: number, seed: number): void
+  /** Present if the backend has a kernel for this function of base/low-rank.ts. */
+  multiplyTransposed?(a: Float32Array, b: Float32Array, k: number): Float32Array
   /** Replaces all values. Throws when the length differs. */
   write(values: Float32Array): void
   dispose(): void

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { countKeptEntries, gatherValues, largestMagnitudes, ratio } from './select.ts'
-import type { CompressorContext, CompressorDefinition } from './types.ts'
+import type { CompressorDefinition, VectorShape } from './types.ts'
 
 const hyperparameters = z.object({
   ratio,
@@ -48,7 +48,7 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
 /** Returns the length of each chunk, and the number k of its entries that are sent. */
 export function listChunks(
   { ratio, chunkSize }: z.output<typeof hyperparameters>,
-  { size, tensors: tensorSizes }: Pick<CompressorContext, 'size' | 'tensors'>,
+  { size, tensors: tensorSizes }: VectorShape,
 ) {
   return (tensorSizes ?? [size]).flatMap((tensorSize) => {
     const chunkCount = Math.max(1, Math.floor(tensorSize / chunkSize))

@@ -97,7 +97,7 @@ describe.each(configs)('$id', (config) => {
         expect(await v.read()).toEqual(values)
         const sent = decodeMessage(message)
         const residual = await v.addMessage(-1, message).read()
-        const exact = message.kind !== 'byte' && message.kind !== 'sign'
+        const exact = !['byte', 'sign', 'low-rank'].includes(message.kind)
         values.forEach((value, i) => {
           if (exact) expect(residual[i] === 0 ? sent[i] : residual[i]).toBe(value)
           else

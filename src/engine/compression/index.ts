@@ -3,16 +3,26 @@ import { block } from './block.ts'
 import { byte, sign } from './byte-and-sign.ts'
 import { chunkTopK } from './chunk-top-k.ts'
 import { identity } from './identity.ts'
+import { lowRank } from './low-rank.ts'
 import { createQuantizer, type ValueBits, withQuantizer } from './quantizer.ts'
 import { sampledTopK } from './sampled-top-k.ts'
 import { topK } from './top-k.ts'
 import type { Compressor, CompressorContext, CompressorDefinition } from './types.ts'
 
 /** Every compressor of the lab. */
-export const compressors = [topK, sampledTopK, chunkTopK, block, byte, sign, identity] as const
+export const compressors = [
+  topK,
+  sampledTopK,
+  chunkTopK,
+  block,
+  byte,
+  sign,
+  lowRank,
+  identity,
+] as const
 
-/** One compressor and its hyperparameters, as in a run's configuration. */
-export const compressorSchema = z.discriminatedUnion('id', [
+/** The compressors that work with every kind of vector. */
+const generalSchemas = [
   z.strictObject({ id: z.literal('top-k'), ...topK.hyperparameters.shape }),
   z.strictObject({ id: z.literal('sampled-top-k'), ...sampledTopK.hyperparameters.shape }),
   z.strictObject({ id: z.literal('chunk-top-k'), ...chunkTopK.hyperparameters.shape }),
@@ -20,6 +30,12 @@ export const compressorSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('byte') }),
   z.strictObject({ id: z.literal('sign') }),
   z.strictObject({ id: z.literal('identity') }),
+] as const
+
+/** One compressor and its hyperparameters, as in a run's configuration. */
+export const compressorSchema = z.discriminatedUnion('id', [
+  ...generalSchemas,
+  z.strictObject({ id: z.literal('low-rank'), ...lowRank.hyperparameters.shape }),
 ])
 
 export type CompressorConfig = z.output<typeof compressorSchema>
@@ -31,7 +47,7 @@ export type CompressorConfig = z.output<typeof compressorSchema>
  */
 export const resetCompressorSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('matching') }),
-  ...compressorSchema.options,
+  ...generalSchemas,
 ])
 
 interface CompressionSettings {

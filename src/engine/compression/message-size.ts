@@ -1,14 +1,14 @@
 /* Predicts the size of a compressor's messages on the wire, before there are any. */
 
 import { countValueBytes } from '../base/codes.ts'
+import { countLowRankBytes } from '../base/low-rank.ts'
 import { sum } from '../base/sums.ts'
 import { listChunks } from './chunk-top-k.ts'
 import type { CompressorConfig } from './index.ts'
+import { listFactoredShapes } from './low-rank.ts'
 import type { ValueBits } from './quantizer.ts'
 import { countKeptEntries } from './select.ts'
-import type { CompressorContext } from './types.ts'
-
-type VectorShape = Pick<CompressorContext, 'size' | 'tensors'>
+import type { VectorShape } from './types.ts'
 
 /**
  * Returns the bytes of a message's values and positions.
@@ -34,6 +34,8 @@ export function predictMessageBytes(
       return senderCount > 1 ? 4 * size : 4 + size
     case 'sign':
       return senderCount > 1 ? 4 * size : 4 + size / 8
+    case 'low-rank':
+      return countLowRankBytes(listFactoredShapes(compressor, shape))
     case 'block': {
       const sizes = (compressor.perTensor && shape.tensors) || [size]
       const count = sum(sizes.map((length) => countKeptEntries(compressor.ratio, length)))

@@ -46,6 +46,11 @@ function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
   if (!('values' in selected)) return selected
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
   const values = message.values.slice()
+  return { ...message, values, bits, codes: quantizeValues(values, bits) }
+}
+
+/** Rounds the values in place, and returns their codes. */
+export function quantizeValues(values: Float32Array, bits: QuantizedBits): Uint8Array {
   const codes = new Uint8Array(countValueBytes(values.length, bits))
   const [headers, codeBytes] = [
     new DataView(codes.buffer),
@@ -65,7 +70,7 @@ function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
         headers.setUint16(headerOffset + 2 * level, levelBits[level] >>> 16, true)
     }
   }
-  return { ...message, values, bits, codes }
+  return codes
 }
 
 /**

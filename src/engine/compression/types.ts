@@ -1,6 +1,7 @@
 import type { z } from 'zod'
 import type { Message } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
+import type { Model } from '../models/types.ts'
 
 /**
  * Chooses which part of a vector is sent. It looks at the whole vector, as in the papers, and does
@@ -14,12 +15,23 @@ export interface Compressor {
   compress(v: Vector, step: number): Promise<Message>
 }
 
-/** What a compressor may need to make its random choices. */
-export interface CompressorContext {
+export interface VectorShape {
   /** length of the vectors */
   size: number
   /** lengths of the model's tensors, which lie side by side in the vectors */
   tensors?: readonly number[]
+  /** the columns of each tensor, if it is seen as a matrix [inputs, outputs] */
+  tensorColumns?: readonly number[]
+}
+
+export const getVectorShape = ({ size, parameters }: Model): VectorShape => ({
+  size,
+  tensors: parameters.map((parameter) => parameter.size),
+  tensorColumns: parameters.map(({ shape }) => (shape.length > 1 ? shape[shape.length - 1] : 1)),
+})
+
+/** What a compressor may need to make its random choices. */
+export interface CompressorContext extends VectorShape {
   seed: number
   /** the worker's number */
   worker: number

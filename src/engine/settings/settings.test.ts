@@ -38,7 +38,7 @@ describe('parseRunConfig', () => {
     [
       { compressor: { id: 'topk' } },
       'compressor.id',
-      /got "topk"; allowed: top-k, .*identity\. Did you mean top-k\?$/,
+      /got "topk"; allowed: top-k, .*identity, low-rank\. Did you mean top-k\?$/,
     ],
     [{ algorithm: { id: 'd-sum', beta: 1 } }, 'algorithm.beta', /got 1; .*<1/],
     [

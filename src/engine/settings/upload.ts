@@ -4,14 +4,16 @@
  * mean over the workers. Where bytes depend on the data, the prediction is on the high side.
  */
 
-import { gossipsModelSigns } from '../algorithms/compressed/gossip.ts'
+import { getModelPeriod, gossipsModelSigns } from '../algorithms/compressed/gossip.ts'
 import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
 import { listTransfers } from '../algorithms/transfers.ts'
 import type { AlgorithmDefinition, Transfer } from '../algorithms/types.ts'
+import type { VectorKind } from '../base/message.ts'
 import { sum } from '../base/sums.ts'
 import { type CompressorConfig, resolveResetCompressor } from '../compression/index.ts'
 import { predictMessageBytes } from '../compression/message-size.ts'
 import type { ValueBits } from '../compression/quantizer.ts'
+import { getVectorShape, type VectorShape } from '../compression/types.ts'
 import { getSharedPart, withGroups } from '../models/groups.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import { buildGraph } from '../topology/graphs.ts'
@@ -32,7 +34,9 @@ const SAMPLED_ROUNDS = 12
 
 /** An array as it is sent. Without a compressor, it is dense. */
 interface SentArray {
-  shape: { size: number; tensors?: readonly number[] }
+  shape: VectorShape
+  /** It is sent in one of this many frames; default 1. */
+  period?: number
   compressor?: CompressorConfig
   bits: ValueBits
 }
@@ -44,7 +48,7 @@ interface SentArray {
 export function createUploadPredictor(run: RunConfig): (steps: number) => number {
   const definition = findAlgorithm(run.algorithm) as AlgorithmDefinition
   const model = getSharedPart(withGroups(buildBaseModel(run), run))
-  const shape = { size: model.size, tensors: model.parameters.map(({ size }) => size) }
+  const shape = getVectorShape(model)
   const state: SentArray = { shape: { size: model.stateSize }, bits: 32 }
   const costs = listTransfers(definition, run.algorithm).map((transfer) => {
     const frames = listFrames(run, definition, transfer, shape, state)
@@ -71,11 +75,15 @@ function listFrames(
   const isCompressed =
     run.compressUpdates && (method === 'mix' || definition.partners === 'everybody')
   const sendsSigns = method === 'mix' && gossipsModelSigns(definition, run)
+  const isLowRank = compressor.id === 'low-rank'
+  const signs: SentArray = { shape, compressor: { id: 'identity' }, bits: 1 }
+  const listArrays = (kind: VectorKind): SentArray[] => {
+    if (kind !== 'model' || !sendsSigns) return isLowRank ? [message, signs] : [message]
+    return [{ ...signs, period: vectors.includes('tracker') ? getModelPeriod(run) : 1 }]
+  }
   const compressed = [
     ...new Array<SentArray>(messages).fill(message),
-    ...(isCompressed ? vectors : []).map(
-      (kind): SentArray => (kind === 'model' && sendsSigns ? { ...message, bits: 1 } : message),
-    ),
+    ...(isCompressed ? vectors : []).flatMap(listArrays),
   ]
   const dense = (isCompressed ? [] : vectors).map(
     (): SentArray => ({ shape, bits: run.float16 ? 16 : 32 }),
@@ -90,8 +98,8 @@ function listFrames(
   return [dense, ...compressedFrames].filter((arrays) => arrays.length > 0)
 }
 
-const countArrayBytes = ({ shape, compressor, bits }: SentArray) =>
-  compressor ? predictMessageBytes(compressor, shape, bits) : (shape.size * bits) / 8
+const countArrayBytes = ({ shape, compressor, bits, period = 1 }: SentArray) =>
+  (compressor ? predictMessageBytes(compressor, shape, bits) : (shape.size * bits) / 8) / period
 
 const countFrameBytes = (arrayBytes: readonly number[]) =>
   FRAME_BYTES + ARRAY_BYTES * arrayBytes.length + CHUNK_FACTOR * sum(arrayBytes)

@@ -10,6 +10,7 @@ import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import type { Backend, BackendChoice, ModelRunner, SelfTest } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
 import { createWorkerCompressors } from '../compression/index.ts'
+import { getVectorShape } from '../compression/types.ts'
 import { loadClientSample } from '../data/clients.ts'
 import { selectExamples } from '../data/shard.ts'
 import { hasGroups } from '../models/groups.ts'
@@ -131,12 +132,7 @@ export class DeviceLoader {
     const { model } = runner
     const memory = new Memory(runner.space, savedState.algorithm)
     if (savedState.modelState) runner.state?.write(savedState.modelState)
-    const compressorContext = {
-      size: model.size,
-      tensors: model.parameters.map(({ size }) => size),
-      seed: config.seed,
-      worker,
-    }
+    const compressorContext = { ...getVectorShape(model), seed: config.seed, worker }
     // Simulated clients need a fixed number of local steps (client-turn.ts).
     const clientOverrides = usesClientSampling(config) ? { localSteps: STEPS_IN_TURN } : {}
     const algorithm = definition.create(

@@ -19,6 +19,7 @@
  */
 
 import { createLazyMessage, isCoded } from '../../engine/base/codes.ts'
+import { expandFactors } from '../../engine/base/low-rank.ts'
 import type { Message } from '../../engine/index.ts'
 
 /**
@@ -52,7 +53,7 @@ export function combine(
 }
 
 /**
- * Returns the result of `combine` for a row of the mixing matrix W. If all messages are quantized,
+ * Returns the result of `combine` for a row of the mixing matrix W. If all messages are quantized or low-rank,
  * the sum is computed only when its values are read. The result then lists its `terms`, so that a
  * backend's kernels can add them up instead; the caller must not change the messages.
  */
@@ -61,13 +62,14 @@ export function mixMessages(
   size: number,
   weights: readonly number[],
 ): Message {
-  if (!messages.every(isCoded)) return combine(messages, size, weights)
+  const areLowRank = messages.every(({ kind }) => kind === 'low-rank')
+  if (!areLowRank && !messages.every(isCoded)) return combine(messages, size, weights)
   const mixedMessage = createLazyMessage(size, () =>
     addAll(new Float32Array(size), messages, weights),
   )
   // The property is not enumerable, so that a copy of the message with other values does not
   // inherit it.
-  return Object.defineProperty(mixedMessage, 'terms', {
+  return Object.defineProperty(mixedMessage, areLowRank ? 'lowRankTerms' : 'terms', {
     value: messages.map((message, j) => ({ message, weight: weights[j] })),
   })
 }
@@ -131,6 +133,9 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
         acc[k] += weight * (bits[k >> 3] & (1 << (k & 7)) ? scale : -scale)
       break
     }
+    case 'low-rank':
+      addValues(acc, expandFactors(message), weight)
+      break
     default:
       message satisfies never
   }

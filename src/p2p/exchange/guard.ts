@@ -5,6 +5,7 @@
  */
 
 import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
+import { decodeFactors } from '../../engine/base/low-rank.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'
@@ -218,6 +219,12 @@ function computeSquaredNorm(message: Message): number {
       return (message.scale / 127) * (message.scale / 127) * sumOfSquares(message.codes)
     case 'sign':
       return message.scale * message.scale * message.size
+    // This is exact if the rows of each right factor are orthonormal, and else low by at most the rank.
+    case 'low-rank':
+      return decodeFactors(message).reduce(
+        (sum, { left, right, rank }) => sum + (sumOfSquares(left) * sumOfSquares(right)) / rank,
+        0,
+      )
     default:
       message satisfies never
       throw new Error('unreachable')

@@ -5,6 +5,7 @@
  */
 
 import { multiplyCodesBySign } from '../../engine/base/codes.ts'
+import { expandFactors } from '../../engine/base/low-rank.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'
@@ -121,6 +122,8 @@ export function scaleArray({ message, ...array }: FrameArray, factor: number): F
     case 'byte':
     case 'sign':
       return { ...array, message: { ...message, scale: factor * message.scale } }
+    case 'low-rank':
+      return scaleArray(createDenseArray(array.kind, expandFactors(message)), factor)
     default:
       message satisfies never
       throw new Error('unreachable')

@@ -121,6 +121,7 @@ describe('hostile frames', () => {
       'byte',
       'float16',
       'float32',
+      'low-rank',
       'rice',
       'sign',
       'varint',

@@ -1,8 +1,8 @@
 /*
  * Encodes one array of a frame in as few bytes as possible, and decodes it. A `Message` here is a
- * vector in one of five forms: dense; sparse (values with their positions); blocks (values in
- * ranges that `edges` delimit); byte (8-bit codes with a scale); or sign (one bit each, with a
- * scale). frame-layout.ts describes the bytes.
+ * vector in one of six forms: dense; sparse (values with their positions); blocks (values in
+ * ranges that `edges` delimit); byte (8-bit codes with a scale); sign (one bit each, with a
+ * scale); or low-rank (factors of matrices). frame-layout.ts describes the bytes.
  */
 
 import {
@@ -11,9 +11,11 @@ import {
   decodeCodes,
   isCoded,
 } from '../../engine/base/codes.ts'
+import { countLowRankBytes } from '../../engine/base/low-rank.ts'
 import type { Message, QuantizedBits } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import { type Codec, FrameError } from './frame-layout.ts'
+import { readLowRank, writeLowRank } from './low-rank.ts'
 import {
   choosePositionCoding,
   type PositionCoding,
@@ -30,7 +32,7 @@ export interface ArrayCoding {
   codec: Codec
   /** The parameter of the Golomb-Rice code; 0 for other codecs. */
   shift: number
-  /** Number of values for sparse messages and blocks; otherwise 0. */
+  /** Number of values for sparse messages and blocks, or of low-rank tensors; otherwise 0. */
   valueCount: number
   /** The length in bytes, without the padding to a multiple of four. */
   bytes: number
@@ -121,6 +123,11 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
         `${message.bits.length} bytes of bits, the unused ones zero?`,
       )
       return createCoding('sign', SCALE_BYTES + message.bits.length)
+    case 'low-rank':
+      return {
+        ...createCoding('low-rank', countLowRankBytes(message.shapes)),
+        valueCount: message.shapes.length,
+      }
     default:
       message satisfies never
       throw new Error('unreachable')
@@ -172,6 +179,9 @@ export function writeMessage(
       new Float32Array(buffer, start, 1)[0] = message.scale
       new Uint8Array(buffer, start + SCALE_BYTES, message.bits.length).set(message.bits)
       break
+    case 'low-rank':
+      writeLowRank(message, new Uint8Array(buffer, start, coding.bytes))
+      break
     default:
       message satisfies never
   }
@@ -189,7 +199,7 @@ export function readMessage(
   start: number,
 ): Message | null {
   if (codec !== 'rice' && shift !== 0) return null
-  if (bits && (codec === 'float16' || codec === 'byte' || codec === 'sign')) return null
+  if (bits && ['float16', 'byte', 'sign', 'low-rank'].includes(codec)) return null
   const viewCodes = (count: number) => new Uint8Array(buffer, start, countValueBytes(count, bits))
   const decodeValues = (count: number) =>
     bits
@@ -243,6 +253,8 @@ export function readMessage(
         ? { kind: 'sign', size, scale: new Float32Array(buffer, start, 1)[0], bits }
         : null
     }
+    case 'low-rank':
+      return readLowRank(new Uint8Array(buffer, start, bytes), valueCount, size)
     default:
       codec satisfies never
       return null
@@ -262,6 +274,7 @@ export function roundAsReceived(message: Message, float16 = false): Message {
       return { ...message, scale: Math.fround(message.scale) }
     case 'sparse':
     case 'blocks':
+    case 'low-rank':
       return message
     default:
       message satisfies never

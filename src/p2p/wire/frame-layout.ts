@@ -23,7 +23,7 @@
  *      2  u8   parameter of the Rice code
  *      3  u8   bits of a quantized value, or zero
  *      4  u32  elements of the whole vector
- *      8  u32  number of values for the codecs 2 to 5, else zero
+ *      8  u32  number of values for the codecs 2 to 5, of tensors for 8, else zero
  *     12  u32  length in bytes, without padding
  *
  * Then come the arrays, each padded with zeros. Their bytes, by codec (see codec.ts):
@@ -33,6 +33,7 @@
  *     5 blocks                     float32 values, then the blocks' edges as varints
  *     6 byte                       f32 scale, then one i8 code for each element
  *     7 sign                       f32 scale, then one bit for each element
+ *     8 low-rank                   u32 rows, columns and rank of each tensor, then the factors
  *
  * If the entry has bits, quantized values take the place of the float32 ones in codecs 0 and 2 to
  * 5.
@@ -110,6 +111,7 @@ export const CODEC_CODES = {
   blocks: 5,
   byte: 6,
   sign: 7,
+  'low-rank': 8,
 } as const
 
 export type RoundOperation = keyof typeof OPERATION_CODES

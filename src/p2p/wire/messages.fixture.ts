@@ -1,7 +1,9 @@
 import fc from 'fast-check'
 import { uniformFloat64 } from 'pure-rand/distribution/uniformFloat64'
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
+import { countFactorValues, createLowRankMessage, MAX_RANK } from '../../engine/base/low-rank.ts'
 import type { MessageKind } from '../../engine/base/message.ts'
+import { quantizeValues } from '../../engine/compression/quantizer.ts'
 import type { Message } from '../../engine/index.ts'
 import { countBlockElements } from './codec.ts'
 
@@ -61,6 +63,22 @@ export function randomMessage(
       if (size % 8 !== 0) bits[bits.length - 1] &= (1 << (size % 8)) - 1
       return { kind, size, scale: Math.fround(uniform()), bits }
     }
+    case 'low-rank': {
+      // A matrix, and a single column with the remaining values.
+      const columns = Math.max(1, Math.floor(Math.sqrt(size) / 2))
+      const rank = Math.min(MAX_RANK, Math.max(1, Math.round(density * columns)))
+      const shapes = [
+        { rows: columns, columns, rank },
+        { rows: size - columns * columns, columns: 1, rank: 1 },
+      ].filter(({ rows }) => rows > 0)
+      const { left, right } = countFactorValues(shapes)
+      const drawCodes = (count: number, bits: 4 | 8) =>
+        quantizeValues(
+          Float32Array.from({ length: count }, () => uniform() - 0.5),
+          bits,
+        )
+      return createLowRankMessage(shapes, drawCodes(left, 4), drawCodes(right, 8))
+    }
     default:
       kind satisfies never
       throw new Error('unreachable')
@@ -84,6 +102,7 @@ export const MESSAGE_KINDS = [
   'blocks',
   'byte',
   'sign',
+  'low-rank',
 ] as const satisfies MessageKind[]
 
 export function anyMessage(maxSize: number): fc.Arbitrary<Message> {

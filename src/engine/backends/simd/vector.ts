@@ -13,7 +13,7 @@ import {
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 import { takeStridedSample } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
-import { orthogonalizeInHeap } from './matrices.ts'
+import { addFactorsInHeap, multiplyInHeap, orthogonalizeInHeap } from './matrices.ts'
 
 /** Messages are decoded and added this many values at a time, which stay in the cache. */
 const CHUNK_SIZE = 256 * CODE_GROUP_SIZE
@@ -65,6 +65,14 @@ export class SimdVector implements Vector {
 
   addMessage(a: number, message: Message): this {
     const values = this.getValuesForMessage(message)
+    if (message.kind === 'low-rank') {
+      addFactorsInHeap(this.heap, this.address, a, message)
+      return this
+    }
+    if (message.kind === 'dense' && message.lowRankTerms) {
+      for (const term of message.lowRankTerms) this.addMessage(a * term.weight, term.message)
+      return this
+    }
     if (message.kind === 'dense') return this.addDense(a, message)
     const factor = Math.fround(a)
     forEachValue(message, (index, value) => {
@@ -80,6 +88,10 @@ export class SimdVector implements Vector {
     const codes = heap.bytes(out, countValueBytes(size, bits)).slice()
     heap.release(out)
     return codes
+  }
+
+  multiplyTransposed(a: Float32Array, b: Float32Array, k: number): Float32Array {
+    return multiplyInHeap(this.heap, a, b, k)
   }
 
   zeroAt(message: Message): this {

@@ -50,6 +50,16 @@ function explainNoCompression(run: CheckedRun): string | false {
   )
 }
 
+function gossipsTrackerOnFixedGraph(run: CheckedRun): boolean {
+  const { hasCloseModels, compressible = [] } = run.algorithmDefinition
+  return (
+    Boolean(hasCloseModels) &&
+    compressible.toSorted().join() === 'model,tracker' &&
+    !isTimeVarying(run.topology) &&
+    run.participation === 1
+  )
+}
+
 export const communicationConstraints: Constraint[] = [
   dropStrictlyIf('compressUpdates', explainIncompressible),
   refuseIf(
@@ -60,10 +70,18 @@ export const communicationConstraints: Constraint[] = [
       'allowed: false with dropRate or maxStaleness, because public copies need every message in its turn',
   ),
   dropIf(['compressor', 'valueBits'], explainNoCompression),
+  refuseIf(
+    'compressor',
+    (run) =>
+      run.compressor.id === 'low-rank' &&
+      usesCompressor(run) &&
+      !gossipsTrackerOnFixedGraph(run) &&
+      'allowed: any other. This one needs an algorithm that gossips only its model and, after every step, a gradient tracker, such as GT-Muon. The topology must be fixed, and all workers must take part',
+  ),
   dropStrictlyIf(
     'valueBits',
     (run) =>
-      ['byte', 'sign'].includes(run.compressor.id) &&
+      ['byte', 'sign', 'low-rank'].includes(run.compressor.id) &&
       `${run.formatWithValue('compressor.id')} has a quantizer of its own`,
   ),
   dropIf(

@@ -29,6 +29,11 @@ export interface CompressorRow {
 }
 
 const VECTOR_SIZE = 272_474
+/** For `low-rank`, most of the vector is matrices like the largest of that model. */
+const MATRIX_SHAPE = {
+  tensors: [...new Array<number>(7).fill(576 * 64), VECTOR_SIZE % (576 * 64)],
+  tensorColumns: new Array<number>(7).fill(64),
+}
 const KEPT_RATIO = 0.01
 const WARM_UP_STEPS = 5
 
@@ -52,6 +57,7 @@ export async function benchCompressors(
     const ratio = 'ratio' in hyperparameters.shape ? KEPT_RATIO : null
     const compressor = createCompressor(compressorSchema.parse({ id, ...(ratio && { ratio }) }), {
       size: VECTOR_SIZE,
+      ...(id === 'low-rank' && MATRIX_SHAPE),
       seed: 1,
       worker: 0,
     })
