@@ -82,6 +82,7 @@ test('every field that the manual documents for summaries and metrics is filled 
     'wgsl',
     'evaluateEvery',
     'evaluateAveraged',
+    'targetAccuracy',
   ]
   const empty = [...names].filter((name) => !filled.has(name) && !valuesAndSettings.includes(name))
   expect(names.size).toBeGreaterThan(100)
