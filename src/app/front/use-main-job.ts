@@ -104,7 +104,7 @@ export function useMainJob() {
     hasCifarFailed: request.kind === 'cifar-failed',
     choose: changeSharedChoice,
     start,
-    /** Starts the run that the recording of this algorithm shows. */
+    /** Starts the run that the recording of this algorithm shows, with the default seed. */
     startRecorded(algorithm: MainJobChoice['algorithm']) {
       changeSharedChoice({
         recipe: 'cifar10-resnet20',

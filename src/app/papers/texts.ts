@@ -31,7 +31,7 @@ export const paperTexts = {
     compression: 'Race GMC and DGC here',
   },
   recording:
-    'A tiny CNN does not show this effect, so these are recordings of ResNet20. They have the default seed, whose gap is the largest of the four. You can start the same run in your tabs from there.',
+    'A tiny CNN does not show this effect, so these are recordings of ResNet20. They have the most typical of the four seeds. From there, you can start that run in your tabs, with the default seed.',
   waitingForData: 'The run starts as soon as CIFAR-10 has arrived.',
   repeat: 'Repeat the experiment, in some hours',
   manual: 'Method and all results',
