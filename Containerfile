@@ -2,7 +2,7 @@
 #   npm pack && podman build --format docker --tag tabswarm .
 #   podman run --publish 5173:5173 --volume tabswarm:/data tabswarm --allow lab.example
 # Docker takes the same with --file Containerfile. docs/guides/hosting.md says more.
-ARG NODE=docker.io/library/node:22-slim
+ARG NODE=docker.io/library/node:26-slim
 FROM ${NODE}
 
 COPY tabswarm-*.tgz /tmp/tabswarm.tgz

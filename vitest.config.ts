@@ -85,11 +85,11 @@ export default defineConfig({
           hookTimeout: TEST_TIMEOUT_MS,
           // One page after the other: they share the CPU with the software WebGPU adapter.
           fileParallelism: false,
+          // Windows may reserve ports from 49152 on, where Vitest's default lies.
+          api: { port: 43_315 },
           browser: {
             enabled: true,
             headless: true,
-            // Windows may reserve ports from 49152 on, where Vitest's default lies.
-            api: { port: 43_315 },
             screenshotFailures: false,
             provider: playwright({
               launchOptions: { executablePath: findChromium() ?? undefined, args: chromiumFlags },

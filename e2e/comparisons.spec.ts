@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import type { Page } from '@playwright/test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { unzipSync } from 'fflate'
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'

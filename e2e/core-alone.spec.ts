@@ -68,7 +68,7 @@ test('without src/extras, page and command compile, and four tabs train ResNet20
   const core = await mkdtemp(path.join(tmpdir(), 'tabswarm-core-'))
   try {
     await copyCore(core)
-    await node(core, 'node_modules/typescript-7/bin/tsc', '--noEmit')
+    await node(core, 'node_modules/typescript/bin/tsc', '--noEmit')
     const help = await node(core, 'scripts/lab.mjs', '--help')
     expect([/^ +simulate/m.test(help), /^ +sweep/m.test(help)]).toEqual([true, false])
 

@@ -5,7 +5,7 @@ import { checkNode, runScript } from '../setup/index.mjs'
 import { runLab } from './run-lab.mjs'
 
 await runScript(async () => {
-  checkNode({ builds: false })
+  checkNode()
   const args = process.argv.slice(2)
   const [first = ''] = args
   const isServe = first === '' || (first.startsWith('-') && !['-h', '--help'].includes(first))

@@ -49,7 +49,7 @@ export async function setUp(wanted = {}) {
     stream = process.stdout,
   } = wanted
   const log = logTo(stream)
-  checkNode({ builds: packages })
+  checkNode()
   if (packages) {
     await installPackages(toolsets, log)
     const { prepareOwnFolder } = await import('./places.mjs')
@@ -104,17 +104,10 @@ export async function runScript(main) {
   }
 }
 
-/**
- * Vite's bundler has no binary for Node 21 and 22.0 to 22.11. The packed lab is built already, so
- * it runs there too.
- */
-export function checkNode({ version = process.versions.node, builds = true } = {}) {
-  const [major, minor] = version.split('.').map(Number)
-  const isTooOld = major < 20 || (major === 20 && minor < 19)
-  const lacksBundler = major === 21 || (major === 22 && minor < 12)
-  if (isTooOld || (builds && lacksBundler))
+export function checkNode(version = process.versions.node) {
+  if (Number.parseInt(version, 10) < 26)
     throw new SetupError(
-      `This is Node ${version}; allowed: 20.19 or a later 20, and 22.12 or newer. Get Node 24 from https://nodejs.org.`,
+      `This is Node ${version}; allowed: 26 or newer. Get it from https://nodejs.org.`,
     )
 }
 

@@ -1,4 +1,4 @@
-# Runs `npm test` for every push and pull request, with the oldest and the newest Node that the lab is tested on, and on Windows.
+# Runs `npm test` for every push and pull request, on Linux and on Windows.
 # All other tests run once, and a Mac trains the two main models on its real GPU.
 name: Test
 
@@ -22,17 +22,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { os: ubuntu-latest, node: 20 }
-          - { os: ubuntu-latest, node: 24 }
-          - { os: windows-latest, node: 24 }
+        os: [ubuntu-latest, windows-latest]
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm test
 
@@ -49,7 +46,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # Without CIFAR-10, its tests would be skipped, so a failed download fails the job.
       - if: matrix.group == 'node' || matrix.group == 'e2e'
@@ -68,7 +65,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       # These train a small network, ResNet20 and the ViT on Metal, and compare them with the CPU.

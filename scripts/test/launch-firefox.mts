@@ -74,7 +74,7 @@ function marionette(socket: Socket): (name: string, parameters: object) => Promi
     waiting.delete(id)
   }
   let received = Buffer.of()
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     received = Buffer.concat([received, chunk])
     for (;;) {
       const start = received.indexOf(':') + 1

@@ -1,4 +1,4 @@
 // Property tests draw the same cases in every run. `VITE_SEED=7 npx vitest run` draws others.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 fc.configureGlobal({ seed: Number(import.meta.env.VITE_SEED ?? 1) })

@@ -23,12 +23,10 @@ afterEach(async () => {
   await remove(folder)
 })
 
-it('takes only those versions of Node for which the bundler has a binary', () => {
-  for (const version of ['20.19.0', '22.12.0', '24.1.0'])
-    expect(() => checkNode({ version })).not.toThrow()
-  for (const version of ['18.20.0', '20.18.3', '21.7.3', '22.11.0'])
-    expect(() => checkNode({ version })).toThrow(`${version}; allowed:`)
-  expect(() => checkNode({ version: '22.11.0', builds: false })).not.toThrow()
+it('needs Node 26 or newer', () => {
+  for (const version of ['26.0.0', '100.1.0']) expect(() => checkNode(version)).not.toThrow()
+  for (const version of ['20.19.0', '25.9.0'])
+    expect(() => checkNode(version)).toThrow(`${version}; allowed: 26 or newer`)
 })
 
 describe('packages', () => {

@@ -35,9 +35,7 @@ export function listBatches({ groups, length, scenarios }) {
   const playwright = [inPackages('@playwright/test/cli.js'), 'test', playwrightReporters]
   if (scenarios) playwright.push(scenarios)
   const biome = [inPackages('@biomejs/biome/bin/biome'), 'check', '--error-on-warnings', '.']
-  // TypeScript 7 is seven times as fast as version 5, which is installed too, because
-  // dependency-cruiser needs its API.
-  const typeScript = [inPackages('typescript-7/bin/tsc'), '--noEmit']
+  const typeScript = [inPackages('typescript/bin/tsc'), '--noEmit']
   const dependencyCruiser = [
     inPackages('dependency-cruiser/bin/dependency-cruise.mjs'),
     'src',

@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { Command } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { simulate } from '../cluster/index.ts'
 import {

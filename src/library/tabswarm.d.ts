@@ -94,14 +94,7 @@ export interface Settings
 
 // `Settings` accepts all that it did in 0.1.0, which checked only these.
 type Exact =
-  | 'workers'
-  | 'alpha'
-  | 'rule'
-  | 'steps'
-  | 'batchSize'
-  | 'learningRate'
-  | 'evaluateEvery'
-  | 'seed'
+  'workers' | 'alpha' | 'rule' | 'steps' | 'batchSize' | 'learningRate' | 'evaluateEvery' | 'seed'
 type Named = 'dataset' | 'model' | 'topology'
 type WithId = 'algorithm' | 'compressor'
 type Widened<Some, Also> = { [Name in keyof Some]: Some[Name] | Also }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { algorithms, resolveConfig, resolveStored, topologyNames } from '../../engine/index.ts'
 import { datasetNames } from '../../engine/settings/fields/data.ts'

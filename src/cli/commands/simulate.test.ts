@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { getMachineMemory } from '../system/memory.ts'
 
 const GB = 1e9
-/** What Node 20 returns where there is no limit. */
+/** What Node returns where there is no limit. */
 const UNLIMITED = 2 ** 64
 
 it('counts the file cache as free memory', () => {

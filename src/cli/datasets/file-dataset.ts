@@ -63,7 +63,7 @@ function readByteRange(
         `${file}: ${size} bytes, expected ${expectedFileBytes}; prepare the data set again.`,
       )
     const bytes = new Uint8Array(byteCount)
-    for (let filledBytes = 0; filledBytes < byteCount; ) {
+    for (let filledBytes = 0; filledBytes < byteCount;) {
       const bytesRead = readSync(
         handle,
         bytes,

@@ -66,8 +66,8 @@ const proxyVariables = {
 }
 
 /**
- * Returns a `fetch` that uses the proxy for this URL, if there is one. The built-in `fetch` ignores
- * proxies in Node 20, and uses them in Node 24 only with NODE_USE_ENV_PROXY.
+ * Returns a `fetch` that uses the proxy for this URL, if there is one. The built-in `fetch` uses
+ * proxies only with NODE_USE_ENV_PROXY.
  * @throws LabError `dataset` if a variable contains no valid address
  */
 export async function findRouteTo(

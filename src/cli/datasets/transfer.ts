@@ -113,7 +113,7 @@ export async function transferRange(
         }
       const neededBytes = chunk.subarray(Math.max(start - position, 0), end - position)
       const fileOffset = Math.max(position, start)
-      for (let writtenBytes = 0; writtenBytes < neededBytes.length; ) {
+      for (let writtenBytes = 0; writtenBytes < neededBytes.length;) {
         const result = await handle.write(
           neededBytes,
           writtenBytes,

@@ -50,7 +50,7 @@ export async function openRangeReader(name: string): Promise<RangeReadable> {
     const file = await open(name)
     try {
       const buffer = new ArrayBuffer(Math.max(0, Math.min(end, size) - start))
-      for (let filledBytes = 0; filledBytes < buffer.byteLength; ) {
+      for (let filledBytes = 0; filledBytes < buffer.byteLength;) {
         const { bytesRead } = await file.read(new Uint8Array(buffer, filledBytes), {
           position: start + filledBytes,
           length: Math.min(buffer.byteLength - filledBytes, MAX_READ_BYTES),

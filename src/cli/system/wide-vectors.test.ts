@@ -11,7 +11,7 @@ import { canUseWideSimd } from './wide-vectors.ts'
 
 const machine = {
   arch: 'x64',
-  version: 'v24.11.0',
+  version: 'v26.15.1',
   env: {},
   config: { variables: { v8_enable_wasm_simd256_revec: 1 } },
 } as const
@@ -21,7 +21,7 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
   for (const other of [
     { arch: 'arm64' as const },
     { config: { variables: {} } },
-    { version: 'v20.19.0' },
+    { version: 'v27.0.0' },
     { version: 'v240.0.0' },
     { env: { TABSWARM_WIDE_VECTORS: '0' } },
   ])

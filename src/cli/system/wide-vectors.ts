@@ -11,7 +11,7 @@ import { hasWideKernels } from '../../../setup/kernels.mjs'
  * The fusion is experimental in V8, so it is used only in the versions of Node in which the kernels
  * were tested with it (docs/benchmarks.md).
  */
-const TESTED_NODE_VERSIONS = [22, 24, 26]
+const TESTED_NODE_VERSIONS = [26]
 
 type Machine = Pick<NodeJS.Process, 'arch' | 'version' | 'env'> & { config: { variables: object } }
 
@@ -23,7 +23,7 @@ export function canUseWideSimd({ arch, version, env, config }: Machine): boolean
   const switchValue = env.TABSWARM_WIDE_VECTORS || '1'
   if (switchValue !== '0' && switchValue !== '1')
     throw new SetupError(`TABSWARM_WIDE_VECTORS: got "${switchValue}"; allowed: 0, 1`)
-  // V8's flag for the fusion is missing in Node for macOS, and in the first releases of Node 22.
+  // V8's flag for the fusion is missing in Node for macOS.
   const hasFlag = Boolean(Reflect.get(config.variables, 'v8_enable_wasm_simd256_revec'))
   return (
     switchValue === '1' &&

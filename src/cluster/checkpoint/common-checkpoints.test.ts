@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { config, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
 import { isCheckpointSuperseded } from './checkpoint-store.ts'

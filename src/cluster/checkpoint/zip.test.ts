@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { unzipSync, Zip, ZipPassThrough } from 'fflate'
 import { expect, it } from 'vitest'
 import { readZipDirectory, readZipEntry, ZipWriter } from './zip.ts'

@@ -1,6 +1,6 @@
 // @module-tag long
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { config, facts, freshWorld, phases } from './coordinator-world.fixture.ts'
 

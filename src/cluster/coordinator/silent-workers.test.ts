@@ -104,7 +104,7 @@ class Swarm {
 
   private async trainOne(i: number, from: number): Promise<void> {
     const exchange = this.exchanges[i]
-    for (let step = from; step < this.steps; ) {
+    for (let step = from; step < this.steps;) {
       const computeMs = i === THIRD ? this.thirdComputesMs : COMPUTE_MS
       if (i === THIRD) this.thirdComputesMs = COMPUTE_MS
       await new Promise((resolve) => setTimeout(resolve, computeMs))

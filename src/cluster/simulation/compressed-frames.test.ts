@@ -1,6 +1,6 @@
 /* What the engine's selectors and quantizers make, on the wire. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeMessage } from '../../engine/base/message.ts'
 import {

@@ -1,6 +1,6 @@
 /* Settings do what they say in real training. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   algorithms,

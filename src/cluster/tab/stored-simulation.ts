@@ -86,7 +86,7 @@ export class StoredSimulation extends Checkpointing {
     // Training waits until all states are read. Reading one ahead lets it go on while the last
     // state is written.
     const workers = (async function* () {
-      for (let worker: IteratorResult<SimulatedWorkerState> = firstWorker; !worker.done; ) {
+      for (let worker: IteratorResult<SimulatedWorkerState> = firstWorker; !worker.done;) {
         const nextWorker = await readNextState()
         yield worker.value
         worker = nextWorker

@@ -146,12 +146,7 @@ const fmaProbeModule = Uint8Array.of(
  * a CPU with fused multiply-add, and gives bitwise equal results on all of them.
  */
 export function hasFusedMultiplyAdd(): boolean {
-  if (!WebAssembly.validate(fmaProbeModule)) {
-    // Node 20 has relaxed SIMD behind a flag. In browsers there is no `process`.
-    const v8 = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:v8')
-    v8?.setFlagsFromString('--experimental-wasm-relaxed-simd')
-    if (!WebAssembly.validate(fmaProbeModule)) return false
-  }
+  if (!WebAssembly.validate(fmaProbeModule)) return false
   const { f } = new WebAssembly.Instance(new WebAssembly.Module(fmaProbeModule)).exports as {
     f(a: number, b: number, c: number): number
   }

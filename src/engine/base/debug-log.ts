@@ -12,14 +12,7 @@ import createDebug from 'debug'
 
 /** docs/guides/troubleshooting.md says what each channel is for. */
 export type DebugChannel =
-  | 'backend'
-  | 'data'
-  | 'page'
-  | 'room'
-  | 'run'
-  | 'storage'
-  | 'sweep'
-  | 'system'
+  'backend' | 'data' | 'page' | 'room' | 'run' | 'storage' | 'sweep' | 'system'
 
 const MAX_CAUSES = 5
 

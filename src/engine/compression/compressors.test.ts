@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { chooseBackend } from '../backends/choose.ts'
 import { openBackend } from '../backends/index.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { shapes10 } from '../data/shapes10.ts'
 import { ModelBuilder } from '../models/builder.ts'

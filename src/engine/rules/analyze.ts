@@ -144,7 +144,7 @@ class Analysis {
   constructor(private readonly lines: readonly Assignment[]) {
     // A name is a vector if its expression contains one, directly or through other names. This
     // repeats until nothing changes.
-    for (let previousCount = -1; previousCount !== this.vectors.size; ) {
+    for (let previousCount = -1; previousCount !== this.vectors.size;) {
       previousCount = this.vectors.size
       for (const { name, value } of lines) if (this.isVector(value)) this.vectors.add(name)
     }

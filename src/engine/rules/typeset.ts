@@ -105,7 +105,7 @@ class Typesetter {
     const vectors = new Set(['x', 'g'])
     const perWorkerNames = new Set(['g'])
     // A name inherits from the names that its value mentions. Repeat until neither set grows.
-    for (let previousNameCount = -1; previousNameCount !== vectors.size + perWorkerNames.size; ) {
+    for (let previousNameCount = -1; previousNameCount !== vectors.size + perWorkerNames.size;) {
       previousNameCount = vectors.size + perWorkerNames.size
       for (const { name, value } of lines) {
         if (mentions(value, vectors, () => true)) vectors.add(name)

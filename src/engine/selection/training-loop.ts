@@ -85,7 +85,7 @@ export async function timeLoops(
   loops: readonly BackendLoop[],
   durationMs: number,
 ): Promise<number> {
-  for (let stepCount = 1; ; ) {
+  for (let stepCount = 1; ;) {
     const start = performance.now()
     await Promise.all(loops.map((loop) => loop.steps(stepCount)))
     const elapsedMs = performance.now() - start

@@ -52,7 +52,7 @@ export function findMinimalChoices(
   }
   // Remove each choice whose removal causes no new mismatch. That can make a choice needless that
   // was needed before, so the search is repeated.
-  for (let countBefore = 0; countBefore !== Object.keys(choices).length; ) {
+  for (let countBefore = 0; countBefore !== Object.keys(choices).length;) {
     countBefore = Object.keys(choices).length
     const removablePaths = Object.keys(choices).filter((path) => !(path in fixedChoices))
     let neededCount = Object.keys(fixedChoices).length

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { algorithms, stepsPerRound } from '../algorithms/index.ts'
 import type { AlgorithmDefinition, StepContext } from '../algorithms/types.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig } from '../settings/resolve.ts'
 import { compareNames, joinNames, MAX_CLASSES, splitNames } from './class-names.ts'

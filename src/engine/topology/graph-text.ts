@@ -25,8 +25,7 @@ export type Edge = number[]
  * meanings was read.
  */
 export type WrittenGraph =
-  | { rows: number[][] }
-  | { edges: Edge[]; isDirected: boolean; ambiguity?: string }
+  { rows: number[][] } | { edges: Edge[]; isDirected: boolean; ambiguity?: string }
 
 interface Line {
   /** counted from 1 */

@@ -153,7 +153,7 @@ function addAll(
   messages: readonly Message[],
   weights: readonly number[],
 ): Float32Array {
-  for (let j = 0; j < messages.length; ) {
+  for (let j = 0; j < messages.length;) {
     const denseValues = messages
       .slice(j, j + 3)
       .flatMap((message) => (message.kind === 'dense' ? [message.values] : []))

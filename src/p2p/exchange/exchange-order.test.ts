@@ -1,6 +1,6 @@
 // @module-tag long
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { isTimeVarying, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import {
@@ -132,7 +132,7 @@ describe('any order of delivery', () => {
             const settledOn: number[][] = [[], [], [], []]
             const worker = async (exchange: Exchange, i: number) => {
               const arrays = toModelArrays(i)
-              for (let step = 0; step < (i === lost ? lastStep : steps); ) {
+              for (let step = 0; step < (i === lost ? lastStep : steps);) {
                 try {
                   await (step % 3 === 2 ? exchange.average(arrays) : exchange.mix(arrays))
                   step++

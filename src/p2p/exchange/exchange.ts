@@ -74,10 +74,10 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
    * they are sent, with the function that receives and mixes. No other call is allowed in between.
    */
   async beginMix(arrays: RoundArray[]): Promise<() => Promise<void>> {
-    const framesAreSent = createSignal()
-    const callerWantsResult = createSignal()
+    const framesAreSent = Promise.withResolvers<void>()
+    const callerWantsResult = Promise.withResolvers<void>()
     const whenSent = () => {
-      framesAreSent.fire()
+      framesAreSent.resolve()
       return callerWantsResult.promise
     }
     const mixResults = this.runRound('mix', (round) => {
@@ -90,7 +90,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     // The round may be rejected before it has sent anything.
     await Promise.race([framesAreSent.promise, mixResults])
     return async () => {
-      callerWantsResult.fire()
+      callerWantsResult.resolve()
       writeResults(arrays, await mixResults)
     }
   }
@@ -350,13 +350,4 @@ function mapFrames<From, To>(
   convert: (item: From) => To,
 ): Map<number, To[]> {
   return new Map([...frames].map(([rank, items]) => [rank, items.map(convert)]))
-}
-
-/** Like `Promise.withResolvers`, which Node 20 lacks. */
-function createSignal(): { promise: Promise<void>; fire(): void } {
-  let fire = () => {}
-  const promise = new Promise<void>((resolve) => {
-    fire = resolve
-  })
-  return { promise, fire }
 }

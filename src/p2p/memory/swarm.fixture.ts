@@ -111,7 +111,7 @@ export function createShuffledDeliveries(pick: (count: number) => number) {
       () => (done = true),
       () => (done = true),
     )
-    for (let idle = 0; !done; ) {
+    for (let idle = 0; !done;) {
       beforeEach()
       const deliver = deliveries.splice(pick(deliveries.length), 1).at(0)
       deliver?.()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Link } from '../wire/link.ts'
 import { ROOM_PROTOCOL } from './messages.ts'

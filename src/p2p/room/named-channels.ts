@@ -33,8 +33,7 @@ interface StandardSchema<Value> {
   }
 }
 type ValidationResult<Value> =
-  | { value: Value; issues?: undefined }
-  | { issues: readonly { message: string }[] }
+  { value: Value; issues?: undefined } | { issues: readonly { message: string }[] }
 
 /** Validates incoming values. A plain function returns the value, or throws. */
 export type Schema<Value> = StandardSchema<Value> | ((value: unknown) => Value)

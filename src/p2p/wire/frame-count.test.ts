@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { encodeFrame, type Frame, type FrameArray } from './frame.ts'
 import { countFrame, countPayloadByKind } from './frame-count.ts'

@@ -53,7 +53,7 @@ export function writeRice(bytes: Uint8Array, positions: Uint32Array, shift: numb
     for (let ones = gap >>> shift; ones > 0; ones--, bitOffset++)
       bytes[bitOffset >>> 3] |= 1 << (bitOffset & 7)
     bitOffset++
-    for (let lowBits = gap, bitsToWrite = shift; bitsToWrite > 0; ) {
+    for (let lowBits = gap, bitsToWrite = shift; bitsToWrite > 0;) {
       const bitsInByte = Math.min(bitsToWrite, 8 - (bitOffset & 7))
       bytes[bitOffset >>> 3] |= (lowBits & ((1 << bitsInByte) - 1)) << (bitOffset & 7)
       lowBits >>>= bitsInByte
@@ -84,7 +84,7 @@ export function readRice(
       nextPosition += unaryStep
     bitOffset++
     if (bitOffset + shift > totalBits) return null
-    for (let bitsRead = 0; bitsRead < shift; ) {
+    for (let bitsRead = 0; bitsRead < shift;) {
       const bitsInByte = Math.min(shift - bitsRead, 8 - (bitOffset & 7))
       nextPosition +=
         ((bytes[bitOffset >>> 3] >>> (bitOffset & 7)) & ((1 << bitsInByte) - 1)) * 2 ** bitsRead

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { Confusion, computeCellShare } from '../../record/predictions/confusion.ts'
 import {

@@ -44,14 +44,7 @@ export interface CheckpointFile {
 export type CheckpointKey = [run: string, step: number, index: number]
 
 export type ItemKind =
-  | 'images'
-  | 'texts'
-  | 'table'
-  | 'network'
-  | 'lesson'
-  | 'answers'
-  | 'comparison'
-  | 'run-examples'
+  'images' | 'texts' | 'table' | 'network' | 'lesson' | 'answers' | 'comparison' | 'run-examples'
 
 /** The small part of an item, which is read for lists. */
 export interface ItemRecord {

@@ -236,7 +236,7 @@ async function* readLineBatches(
  */
 function toReadError(error: unknown, lineCount: number): unknown {
   if (error instanceof MetricsFileError) return error
-  // The error of a damaged gzip stream has no message in Node 24.
+  // The error of a damaged gzip stream has no message in Node.
   const message = (error as Error).message || 'its data is damaged'
   const description =
     error instanceof TextError

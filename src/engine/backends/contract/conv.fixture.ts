@@ -1,6 +1,6 @@
 /* Every engine must compute convolutions and their gradients like this plain code in float64. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import { type ConvShape, countTaps } from '../../plan/operations.ts'

@@ -1,6 +1,6 @@
 /* Every engine must get the same results from whole networks as TensorFlow.js. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { LabError } from '../../base/errors.ts'
 import { randomStream } from '../../base/random.ts'

@@ -1,6 +1,6 @@
 /* Every engine must normalize like this plain code in float64. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import type { Norm } from '../../plan/operations.ts'

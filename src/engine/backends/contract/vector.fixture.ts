@@ -1,6 +1,6 @@
 /* Every engine's vectors must compute like plain arrays. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { Message } from '../../base/message.ts'
 import { randomStream } from '../../base/random.ts'

@@ -64,7 +64,7 @@ export async function* readMatVariables({
   const isLittleEndian = decodeText(bytes.subarray(HEADER_BYTES - 2, HEADER_BYTES)) === 'IM'
   if (!isMatFile(bytes) || !isLittleEndian)
     throw new LabError('dataset', `${name}: no MATLAB file of level 5. Get it again.`)
-  for (let offset = HEADER_BYTES; offset < bytes.length; ) {
+  for (let offset = HEADER_BYTES; offset < bytes.length;) {
     const element = readElement(name, bytes, offset)
     offset = element.nextOffset
     const matrix =

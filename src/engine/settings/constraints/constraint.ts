@@ -24,12 +24,7 @@ import type { RunConfig } from '../fields/index.ts'
  * Where there is no error, the user gets a note about each such setting that they have chosen.
  */
 export type ConstraintAction =
-  | 'refuse'
-  | 'dropStrictly'
-  | 'drop'
-  | 'dropLeniently'
-  | 'noteNoEffect'
-  | 'warn'
+  'refuse' | 'dropStrictly' | 'drop' | 'dropLeniently' | 'noteNoEffect' | 'warn'
 
 /** A run's configuration, with what else constraints need in order to check it. */
 export interface CheckedRun extends RunConfig {

@@ -12,8 +12,7 @@ import type { ModelCaseFiles } from './model-case.ts'
 
 /** A reference file on disk, recognized by its format. */
 export type CaseFile =
-  | { kind: 'trajectory'; file: string; json: unknown }
-  | { kind: 'model'; folder: string }
+  { kind: 'trajectory'; file: string; json: unknown } | { kind: 'model'; folder: string }
 
 /** Thrown for a file that cannot be read as a reference case. */
 class CaseError extends Error {

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
 import { computeMaxFrameBytes } from '../../../cluster/worker/worker-exchange.ts'

@@ -78,11 +78,7 @@ type PartialPattern =
   | { kind: 'probabilities'; x: Activation }
 
 export type Value =
-  | Constant
-  | Parameter
-  | Activation
-  | PartialPattern
-  | { kind: 'sequence'; parts: Value[] }
+  Constant | Parameter | Activation | PartialPattern | { kind: 'sequence'; parts: Value[] }
 
 const valueDescriptions: Record<Value['kind'], string> = {
   constant: 'a constant',

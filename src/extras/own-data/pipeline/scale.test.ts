@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { randomStream } from '../../../engine/index.ts'
 import { cropAndScaleImage, describeCropping, toModelImage } from './scale.ts'

@@ -20,13 +20,7 @@ import { guessLegacyEncoding } from './older-encodings.ts'
  * duplicate.
  */
 type TextRejection =
-  | 'formatted'
-  | 'encoding'
-  | 'no text'
-  | 'empty'
-  | 'other name'
-  | 'there already'
-  | 'unreadable'
+  'formatted' | 'encoding' | 'no text' | 'empty' | 'other name' | 'there already' | 'unreadable'
 
 export interface LeftOutText {
   file: string

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, expect, it } from 'vitest'
 import { decodeMessage } from '../../../base/message.ts'
 import { orthogonalize } from '../../../base/orthogonal.ts'

@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { parseRunConfig } from '../../../../engine/index.ts'
+import { parseRunConfig, toStoredConfig } from '../../../../engine/index.ts'
 import { planSweep } from '../../sweep/plan.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 import { type Database, openEmbedded } from './database.ts'
@@ -70,4 +70,31 @@ it('hands a run that an earlier release was computing over to its new key', asyn
   expect(await database.query('select name from tabswarm.file where run = $1', [run.key])).toEqual([
     { name: 'saved-run.npz' },
   ])
+})
+
+it('takes over the jobs in the tables of release 0.5.0, in their order and state', async () => {
+  await database.query(`
+    create schema tabswarm_queue;
+    create table tabswarm_queue.version as select 24 as version;
+    create type tabswarm_queue.job_state as enum ('created', 'retry', 'active', 'completed', 'cancelled', 'failed');
+    create table tabswarm_queue.job (
+      id uuid, name text, priority int, data jsonb, state tabswarm_queue.job_state, created_on timestamptz default now())`)
+  const config = parseRunConfig({ workers: 1 })
+  const jobs = [
+    ['a'.repeat(32), -2, 'created'],
+    ['b'.repeat(32), -1, 'created'],
+    ['c'.repeat(32), 0, 'completed'],
+  ]
+  for (const job of jobs)
+    await database.query(
+      `insert into tabswarm_queue.job (id, priority, state, data, name) values ($1, $2, $3, $4, 'runs')`,
+      [...job, JSON.stringify({ config: toStoredConfig(config) })],
+    )
+
+  await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: true })
+  const queue = await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: true })
+  await queue.enqueue([{ key: 'c'.repeat(32), config, turn: 0 }])
+  expect(await queue.takeNextJob()).toEqual({ key: 'b'.repeat(32), config, steps: 0 })
+  expect((await queue.takeNextJob())?.key).toBe('a'.repeat(32))
+  expect(await queue.takeNextJob()).toBeNull()
 })

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { setTimeout } from 'node:timers/promises'
-import type PgBoss from 'pg-boss'
+import type { Db, PgBoss } from 'pg-boss'
 import {
   CONFIG_VERSION,
   logIgnored,
@@ -16,6 +16,7 @@ import {
   toStoredConfig,
 } from '../../../../engine/index.ts'
 import type { Database, Query } from './database.ts'
+import { MOVE_OLD_JOBS_SQL, SET_OLD_JOBS_ASIDE_SQL } from './migrate-jobs.ts'
 
 export interface Job {
   /** hash of the run's configuration */
@@ -110,17 +111,20 @@ export class SweepQueue {
     database: Database,
     { threads, leaseSeconds, alone }: { threads: number; leaseSeconds: number; alone: boolean },
   ): Promise<SweepQueue> {
-    const { default: Boss } = await import('pg-boss')
+    const { PgBoss } = await import('pg-boss')
     // With `supervise`, pg-boss would treat a run of more than a day as lost.
-    const boss = new Boss({
+    const boss = new PgBoss({
       db: toBossDatabase(database.query),
       schema: 'tabswarm_queue',
       supervise: false,
       schedule: false,
+      registerInstance: false,
     })
     boss.on('error', logIgnored('sweep', 'the job queue'))
+    await database.query(SET_OLD_JOBS_ASIDE_SQL)
     await boss.start()
     await boss.createQueue(QUEUE_NAME)
+    await database.query(MOVE_OLD_JOBS_SQL)
     await database.query(CREATE_TABLES_SQL)
     if (alone) await database.query(`update tabswarm.machine set lease = '-infinity'`)
     const queue = new SweepQueue(database, boss, threads, leaseSeconds)
@@ -137,9 +141,9 @@ export class SweepQueue {
   async enqueue(jobs: readonly OfferedJob[]): Promise<void> {
     if (jobs.length === 0) return
     await this.boss.insert(
+      QUEUE_NAME,
       jobs.map(({ key, config, turn }) => ({
         id: key,
-        name: QUEUE_NAME,
         data: { config: toStoredConfig(config) },
         priority: -turn,
       })),
@@ -206,8 +210,12 @@ export class SweepQueue {
   }
 
   /** The number of runs that no machine is working on. */
-  countWaiting(): Promise<number> {
-    return this.boss.getQueueSize(QUEUE_NAME)
+  async countWaiting(): Promise<number> {
+    const [{ count }] = await this.database.query<{ count: number }>(
+      `select count(*)::int from tabswarm_queue.job where name = $1 and state < 'active'`,
+      [QUEUE_NAME],
+    )
+    return count
   }
 
   /**
@@ -345,6 +353,6 @@ export class SweepQueue {
 /** A run's key is stored as a UUID, which PostgreSQL returns with dashes. */
 const toRunKey = (id: string) => id.replaceAll('-', '')
 
-const toBossDatabase = (query: Query): PgBoss.Db => ({
+const toBossDatabase = (query: Query): Db => ({
   executeSql: async (text, values) => ({ rows: await query(text, values) }),
 })

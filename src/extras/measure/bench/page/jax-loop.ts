@@ -62,7 +62,9 @@ export async function createJaxLoop(
   const batchSize = batch.labels.length
   return {
     async step() {
-      const images = np.array(batch.images).reshape([batchSize, ...model.imageShape])
+      const images = np
+        .array(batch.images as Float32Array<ArrayBuffer>)
+        .reshape([batchSize, ...model.imageShape])
       const labels = np.array(Int32Array.from(batch.labels))
       const next = trainStep(x, m, images, labels)
       x = next.x

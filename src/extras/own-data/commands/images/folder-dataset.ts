@@ -48,7 +48,7 @@ import type { Owner } from './owners.ts'
 import { decodeImageFiles } from './read-images.ts'
 
 const FOLDER_PREFIX = modalities.images.userData.pathPrefix
-/** Node 20 cannot allocate a longer array. */
+/** All decoded images are held in memory, in one array. */
 const MAX_DECODED_BYTES = 2 ** 32
 
 /** The files that --dataset names, and what follows from them for the run. */

@@ -68,7 +68,7 @@ it('adds enough noise for the most extreme row, over all columns and steps toget
   const seeds = [...Array(400).keys()]
   // The cost of a Gaussian release is (shift of its mean)² / (2 variance). Both are measured.
   let spentRho = 0
-  for (let step = survey.next(); !step.done; ) {
+  for (let step = survey.next(); !step.done;) {
     const question = step.value
     if (question.type === 'gather') {
       step = survey.next([question.answer(createOwner(table, 0))])

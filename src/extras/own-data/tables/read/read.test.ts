@@ -1,6 +1,6 @@
 // @module-tag long
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
 import { type Column, MAX_TABLE_ROWS, type Table } from '../table.ts'

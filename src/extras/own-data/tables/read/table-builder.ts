@@ -216,7 +216,7 @@ export class TableBuilder {
     )
       this.tallies.tooShort.add(row)
     checkTableSize(this.rowCount + 1, columns.length)
-    for (let i = Math.min(cells.length, columns.length); i-- > 0; )
+    for (let i = Math.min(cells.length, columns.length); i-- > 0;)
       if (cells[i] !== '') columns[i].setCell(this.rowCount, cells[i])
     if (this.options.numbersRows) this.rowNumbers.push(row.number - this.lastLeadingRow)
     this.rowCount++
