@@ -3,7 +3,7 @@
  * only the folders before it.
  */
 const tests = '[.](test|fixture)[.]tsx?$'
-const codes = '^src/engine/base/codes[.]ts$'
+const codes = '^src/engine/base/(codes|low-rank|factors)[.]ts$'
 
 const floors = ['engine', 'p2p', 'cluster', 'library', '(app|cli)']
 const engine = [
@@ -105,8 +105,8 @@ module.exports = {
       { path: '^src/engine/', pathNot: tests },
       { path: '^src/engine/index[.]ts$' },
     ),
-    // Only the format of quantized values belongs to both, because kernels write what the wire
-    // carries.
+    // Only the formats of quantized and low-rank values belong to both, because kernels write what
+    // the wire carries.
     forbid(
       'p2p-takes-only-types-of-engine',
       { path: '^src/p2p/', pathNot: tests },

@@ -37,7 +37,7 @@ export function listBatches({ groups, length, scenarios }) {
   const biome = [inPackages('@biomejs/biome/bin/biome'), 'check', '--error-on-warnings', '.']
   const typeScript = [inPackages('typescript/bin/tsc'), '--noEmit']
   const dependencyCruiser = [
-    inPackages('dependency-cruiser/bin/dependency-cruise.mjs'),
+    inPackages('dependency-cruiser/bin/dependency-cruiser.mjs'),
     'src',
     'e2e',
     'scripts',

@@ -74,6 +74,7 @@ export {
   type AveragingOptions,
   countScalars,
   forEachValue,
+  type LowRankMessage,
   type Message,
   type PayloadKind,
   payloadKinds,

@@ -67,10 +67,12 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
     config: readPastConfig(summaryBefore.config),
     relativeCommunicationCost: 0,
   })
+  // So is the drift, which needs two averaged models. That release averaged this run only at its end.
+  const withDrift = [...before, { type: 'evaluation', drift: 0 }]
   for (const type of ['step', 'evaluation', 'finished'])
     expectKept(
       events.filter((event) => event.type === type),
-      before.filter((event) => event.type === type),
+      withDrift.filter((event) => event.type === type),
     )
   expect(summary.parametersSha256).toBe(summaryBefore.parametersSha256)
 })

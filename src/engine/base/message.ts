@@ -2,7 +2,7 @@
  * Messages: vectors in the forms in which compressors produce them and workers send them.
  */
 
-import { expandFactors, type FactoredShape } from './low-rank.ts'
+import { expandFactors, type FactoredShape } from './factors.ts'
 
 /**
  * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are

@@ -9,14 +9,12 @@
  */
 
 import { z } from 'zod'
+import { type FactoredShape, listFactors, multiplyTransposed } from '../base/factors.ts'
 import {
   countFactorValues,
   createLowRankMessage,
-  type FactoredShape,
   LEFT_BITS,
-  listFactors,
   MAX_RANK,
-  multiplyTransposed,
   RIGHT_BITS,
 } from '../base/low-rank.ts'
 import { randomStream } from '../base/random.ts'

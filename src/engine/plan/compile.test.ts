@@ -177,7 +177,7 @@ describe('a plan', () => {
     fc.assert(
       fc.property(
         picks,
-        fc.infiniteStream(fc.double({ min: 0.5, max: 1.5, noNaN: true })),
+        fc.iterator(fc.double({ min: 0.5, max: 1.5, noNaN: true }), { minLength: Infinity }),
         fc.boolean(),
         (list, stream, alternate) => {
           const model = graphOf(list)

@@ -19,7 +19,7 @@
  */
 
 import { createLazyMessage, isCoded } from '../../engine/base/codes.ts'
-import { expandFactors } from '../../engine/base/low-rank.ts'
+import { expandFactors } from '../../engine/base/factors.ts'
 import type { Message } from '../../engine/index.ts'
 
 /**

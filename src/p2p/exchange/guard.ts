@@ -5,7 +5,7 @@
  */
 
 import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
-import { decodeFactors } from '../../engine/base/low-rank.ts'
+import { decodeFactors } from '../../engine/base/factors.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'

@@ -5,7 +5,7 @@
  */
 
 import { multiplyCodesBySign } from '../../engine/base/codes.ts'
-import { expandFactors } from '../../engine/base/low-rank.ts'
+import { expandFactors } from '../../engine/base/factors.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'

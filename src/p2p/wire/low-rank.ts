@@ -1,16 +1,16 @@
 /* The bytes of a low-rank message: the shape of each tensor, then the codes of both factors. */
 
 import { countValueBytes } from '../../engine/base/codes.ts'
+import type { FactoredShape } from '../../engine/base/factors.ts'
 import {
   countFactorValues,
   countLowRankBytes,
   createLowRankMessage,
-  type FactoredShape,
   LEFT_BITS,
   MAX_RANK,
   SHAPE_BYTES,
 } from '../../engine/base/low-rank.ts'
-import type { LowRankMessage } from '../../engine/base/message.ts'
+import type { LowRankMessage } from '../../engine/index.ts'
 
 /** @param bytes begin at a multiple of four */
 export function writeLowRank({ shapes, left, right }: LowRankMessage, bytes: Uint8Array): void {

@@ -3,7 +3,7 @@
  * (base/orthogonal.ts), and the products of low-rank compression (base/low-rank.ts).
  */
 
-import { decodeFactors } from '../../base/low-rank.ts'
+import { decodeFactors } from '../../base/factors.ts'
 import type { LowRankMessage } from '../../base/message.ts'
 import { NEWTON_SCHULZ } from '../../base/orthogonal.ts'
 import type { GpuMath } from '../../base/vector.ts'
