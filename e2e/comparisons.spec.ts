@@ -85,7 +85,7 @@ test('after any edits, runs, comparisons, reloads and lessons, what the form sho
     },
   }
   const all = Object.keys(actions) as (keyof typeof actions)[]
-  const shuffled = fc
+  const shuffled = await fc
     .sample(fc.shuffledSubarray(all, { minLength: all.length }), { seed: 1, numRuns: 2 })
     .flat()
   for (const name of ['run', 'compare', ...shuffled] as const)

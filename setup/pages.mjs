@@ -45,6 +45,8 @@ export async function buildPages(log, { mustBeWritable }) {
     '--outDir',
     temporary,
     '--emptyOutDir',
+    // Two commands may build at once, each in its own folder.
+    '--bypass-lock',
     '--logLevel',
     'warn',
   ]

@@ -124,7 +124,7 @@ function effective(config: RunConfig): Draft {
 }
 
 it('a copied command resolves to the same run in every shell', async () => {
-  const runs = fc.sample(configs, { numRuns: 25, seed: 7 })
+  const runs = await fc.sample(configs, { numRuns: 25, seed: 7 })
   const commands = runs.map((config) =>
     formatRepeatCommand(buildRepeatCommand({ config }, { evaluations: true }), 'lab'),
   )

@@ -113,8 +113,8 @@ const someSettings = fc.record(
   { requiredKeys: ['version', 'model'] },
 )
 
-it('the form, its link and the library agree on every run', { tags: 'long' }, () => {
-  fc.assert(
+it('the form, its link and the library agree on every run', { tags: 'long' }, async () => {
+  await fc.assert(
     fc.property(someSettings, (settings) => {
       const { config } = resolveStored(settings)
       for (const draft of [toDraft(config), findMinimalDraft(config)]) {

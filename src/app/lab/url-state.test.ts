@@ -267,7 +267,7 @@ describe('parseUrl', () => {
 
   it('never throws and always leaves a valid draft, whatever stands in the address', {
     tags: 'long',
-  }, () => {
+  }, async () => {
     const key = fc.oneof(
       fc.string(),
       fc.constantFrom(
@@ -282,7 +282,7 @@ describe('parseUrl', () => {
         'algorithm',
       ),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(key, fc.string())), fc.string(), (pairs, fragment) => {
         const url = new URL(base)
         for (const [name, value] of pairs) url.searchParams.append(name, value)
@@ -325,7 +325,7 @@ describe('writeUrl', () => {
     expect(writeUrl(base, { ...state, tabCount: 3 }).search).toBe('?topology=star&workers=3&v=11')
   })
 
-  it('is read back as it was written', { tags: 'long' }, () => {
+  it('is read back as it was written', { tags: 'long' }, async () => {
     const draft = fc.record({
       dataset: fc.constantFrom(...datasetNames),
       topology: fc.constantFrom(...topologyNames),
@@ -337,7 +337,7 @@ describe('writeUrl', () => {
     // RelaySGD takes only some topologies.
     const valid = draft.filter((typed) => checkDraft({ ...typed, workers: '1' }).config !== null)
     const word = fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9_-]{0,39}$/)
-    fc.assert(
+    await fc.assert(
       fc.property(valid, fc.boolean(), word, word, (typed, simulated, room, secret) => {
         const read = parseUrl(
           writeUrl(base, { draft: typed, simulated, lesson: null, room, secret }),

@@ -4,13 +4,13 @@ import { config, freshWorld, type Page } from '../coordinator/coordinator-world.
 import { isCheckpointSuperseded } from './checkpoint-store.ts'
 import { type CheckpointPart, listWholeSteps } from './common-checkpoints.ts'
 
-it('never loses the newest whole checkpoint, and keeps only one before that being written, whichever writes fail or come late', () => {
+it('never loses the newest whole checkpoint, and keeps only one before that being written, whichever writes fail or come late', async () => {
   const writes = fc.uniqueArray(fc.record({ step: fc.nat(5), worker: fc.nat(2) }), {
     selector: JSON.stringify,
     size: 'medium',
     maxLength: 18,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(writes, (parts) => {
       let stored: CheckpointPart[] = []
       for (const part of parts) {

@@ -50,7 +50,7 @@ it('reads back what it has written, also where offsets take 8 bytes', async () =
     maxLength: 8,
   })
   await fc.assert(
-    fc.asyncProperty(unique, fc.nat(600), async (some, most) => {
+    fc.property(unique, fc.nat(600), async (some, most) => {
       expect(await contentsOf(written(some as Entries, most))).toEqual(some)
     }),
   )

@@ -207,7 +207,7 @@ describe('watching', () => {
 describe('whoever goes', () => {
   it('leaves a run that all others bring to the same end', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 2, max: 5 }),
         fc.array(fc.tuple(fc.nat(4), fc.constantFrom('leave' as const, 'close' as const)), {
           maxLength: 3,

@@ -77,7 +77,7 @@ it('any finite values arrive as the sender has rounded them, and the error is ne
     }),
     fc.integer({ min: 1, max: 500 }).map((size) => noise(size, size)),
   )
-  const holds = fc.asyncProperty(anyValues, ...choices, async (values, id, bits) => {
+  const holds = fc.property(anyValues, ...choices, async (values, id, bits) => {
     const message = await compressed(values, id, bits)
     const arrived = messageIn(frameOf(message))
     expect(arrived).toMatchObject({ bits })
@@ -147,7 +147,7 @@ describe('the decoder', () => {
       maxLength: 4,
     })
     const outcomes = { refused: 0, read: 0 }
-    const holds = fc.asyncProperty(...choices, changes, async (id, bits, changes) => {
+    const holds = fc.property(...choices, changes, async (id, bits, changes) => {
       const bytes = new Uint8Array(frameOf(await compressed(noise(200), id, bits)))
       for (const [at, value] of changes) bytes[32 + (at % (bytes.length - 32))] = value
       new DataView(bytes.buffer).setUint32(

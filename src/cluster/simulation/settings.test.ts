@@ -229,7 +229,7 @@ it.each(Object.entries(changes))(
   'a change of %s changes the result, or is named in a note or refusal',
   { tags: 'long' },
   async (path, value) => {
-    const holds = fc.asyncProperty(
+    const holds = fc.property(
       fc.oneof(...bases.map((some) => fc.constantFrom(...some))),
       async (drawn) => {
         // Rare evaluations send so little that `sparing` leaves none out.

@@ -32,8 +32,8 @@ const configs: CompressorConfig[] = compressors.map(({ id }) => compressorSchema
 const place = (size: number) => ({ size, seed: 1, worker: 0 })
 
 describe('selection', () => {
-  it('finds the k-th largest, as sorting does', () => {
-    fc.assert(
+  it('finds the k-th largest, as sorting does', async () => {
+    await fc.assert(
       fc.property(vectors, fc.nat(), (values, n) => {
         const k = 1 + (n % values.length)
         expect(kthLargest(values.slice(), k)).toBe([...values].sort((a, b) => b - a)[k - 1])
@@ -41,8 +41,8 @@ describe('selection', () => {
     )
   })
 
-  it('matches a stable sort on long vectors, whose candidates come from a histogram', () => {
-    fc.assert(
+  it('matches a stable sort on long vectors, whose candidates come from a histogram', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.float({ noNaN: true }), { minLength: 1, maxLength: 200, size: 'max' }),
         fc.nat(),
@@ -64,8 +64,8 @@ describe('selection', () => {
     )
   })
 
-  it('takes exactly k positions, ascending, of the largest magnitudes, ties and zeros included', () => {
-    fc.assert(
+  it('takes exactly k positions, ascending, of the largest magnitudes, ties and zeros included', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(0, 1, -1, 2, -3, 0.5), { minLength: 1, maxLength: 60 }),
         fc.nat(),
@@ -91,7 +91,7 @@ describe('selection', () => {
 describe.each(configs)('$id', (config) => {
   it('does not change its input, and the message plus the residual equals the input, bitwise unless values are quantized', async () => {
     await fc.assert(
-      fc.asyncProperty(vectors, fc.nat(1000), async (values, step) => {
+      fc.property(vectors, fc.nat(1000), async (values, step) => {
         const v = vectorOf(values)
         const message = await createCompressor(config, place(values.length)).compress(v, step)
         expect(await v.read()).toEqual(values)
@@ -136,7 +136,7 @@ describe('individual compressors', () => {
 
   it('top-k is delta-approximate: ||v - C(v)||^2 <= (1 - k/d) ||v||^2', async () => {
     await fc.assert(
-      fc.asyncProperty(vectors, fc.nat(), async (values, n) => {
+      fc.property(vectors, fc.nat(), async (values, n) => {
         const k = 1 + (n % values.length)
         const sent = decodeMessage(await exactTopK(k).compress(vectorOf(values), 0))
         const square = (list: Float32Array) => list.reduce((sum, value) => sum + value * value, 0)

@@ -20,7 +20,7 @@ const own = (shards: unknown, more: object = {}) => ({
 })
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, i) => first + i)
 
-it('reads lists and objects alike, and keeps the order in the compact form', () => {
+it('reads lists and objects alike, and keeps the order in the compact form', async () => {
   const shards = [
     [4, 5, 29],
     [0, 7],
@@ -40,7 +40,7 @@ it('reads lists and objects alike, and keeps the order in the compact form', () 
       sharedCount: 0,
       leakedCount: 0,
     })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(999_999), { minLength: 2 }), ([first, ...others]) => {
       const { indices } = resolveConfig(
         own([others, [first]], { dataset: 'own', classNames: ['a', 'b'] }),

@@ -7,12 +7,12 @@ import { computeOwnerSortPositions, partitionByOwner } from './owners.ts'
 import { shapes10 } from './shapes10.ts'
 import { loadShard, loadShardSample } from './shard.ts'
 
-it('gives each worker whole owners, each image once, and about as many owners as the others', () => {
+it('gives each worker whole owners, each image once, and about as many owners as the others', async () => {
   const someOwners = fc.array(fc.array(fc.nat(40), { maxLength: 200 }), {
     minLength: 1,
     maxLength: 8,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(someOwners, fc.integer({ min: 1, max: 12 }), fc.nat(), (owners, workers, seed) => {
       const people = new Set(owners.flat())
       fc.pre(people.size >= workers)

@@ -9,8 +9,8 @@ const even = (classes: number, each: number) => new Array<number>(classes).fill(
 describe('partition', () => {
   const total = (row: number[]) => row.reduce((a, b) => a + b, 0)
 
-  it('gives each worker a fixed number of different classes, and uses all images if there are enough workers', () => {
-    fc.assert(
+  it('gives each worker a fixed number of different classes, and uses all images if there are enough workers', async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           workers: fc.integer({ min: 1, max: 30 }),
@@ -64,8 +64,8 @@ describe('partition', () => {
     }
   })
 
-  it('makes shards of uneven size also where there are few images for each', () => {
-    fc.assert(
+  it('makes shards of uneven size also where there are few images for each', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 19 }),
         fc.constantFrom('iid' as const, 'dirichlet' as const),
@@ -89,8 +89,8 @@ describe('partition', () => {
     )
   })
 
-  it('is disjoint, complete up to the remainder, and equal in size', { tags: 'long' }, () => {
-    fc.assert(
+  it('is disjoint, complete up to the remainder, and equal in size', { tags: 'long' }, async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           classCounts: fc

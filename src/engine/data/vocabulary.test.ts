@@ -2,9 +2,9 @@ import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { countCharacters, createDetokenizer, detokenize, tokenize } from './vocabulary.ts'
 
-it('any text survives a round trip, and its characters are counted correctly', () => {
+it('any text survives a round trip, and its characters are counted correctly', async () => {
   const texts = fc.string({ unit: 'grapheme', maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(detokenize(tokenize(text))).toBe(text)
       expect(countCharacters(tokenize(text))).toBe([...text].length)

@@ -173,8 +173,8 @@ function graphOf(list: { op: string; a: number; b: number }[]): Model {
 }
 
 describe('a plan', () => {
-  it('accumulates a value’s gradient over all its consumers, and matches finite differences', () => {
-    fc.assert(
+  it('accumulates a value’s gradient over all its consumers, and matches finite differences', async () => {
+    await fc.assert(
       fc.property(
         picks,
         fc.iterator(fc.double({ min: 0.5, max: 1.5, noNaN: true }), { minLength: Infinity }),

@@ -44,7 +44,7 @@ describe('memory of a plan', () => {
     }
   })
 
-  it('no two regions of a random graph of sums share a slot while both are needed', () => {
+  it('no two regions of a random graph of sums share a slot while both are needed', async () => {
     const cases = fc.tuple(
       fc.array(fc.record({ a: fc.nat(), b: fc.nat(), size: fc.integer({ min: 1, max: 9 }) }), {
         minLength: 1,
@@ -52,7 +52,7 @@ describe('memory of a plan', () => {
       }),
       fc.nat(),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([sums, last]) => {
         const regions: Region[] = [{ type: 'region', id: 0, name: 'r0', size: 4 }]
         const operations = sums.map(({ a, b, size }, i): Operation => {

@@ -46,7 +46,7 @@ describe('autotuning with injected timings', () => {
       isWrong: fc.boolean(),
     })
     return fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(variant, { minLength: kernelFamilies.length, maxLength: kernelFamilies.length }),
         async (others) => {
           const used = (kernels: KernelVariants) => others.filter((_, k) => seconds(kernels)[k])

@@ -47,13 +47,13 @@ it('older settings are evaluated at every multiple, wherever that is in a round'
   expect(evaluations(old)).toEqual([25, 50, 75, 100])
 })
 
-it('evaluates each multiple once, at the next end of a round, and finds the next evaluation from any step', () => {
+it('evaluates each multiple once, at the next end of a round, and finds the next evaluation from any step', async () => {
   const numbers = fc.record({
     steps: fc.integer({ min: 1, max: 300 }),
     evaluateEvery: fc.integer({ min: 1, max: 60 }),
     localSteps: fc.integer({ min: 1, max: 30 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, ({ steps, evaluateEvery, localSteps }) => {
       const input = { steps, evaluateEvery, algorithm: { id: 'd-sum', localSteps } }
       const config = parseRunConfig(input)

@@ -188,8 +188,8 @@ describe('parseRunConfig', () => {
     ])
   })
 
-  it('throws only ConfigError for any input', () => {
-    fc.assert(
+  it('throws only ConfigError for any input', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.anything(),

@@ -20,7 +20,7 @@ describe('the names of classes as one text', () => {
     expect(splitNames('"cat, dog')).toEqual(['"cat', 'dog'])
   })
 
-  it('survive a round trip, whatever they contain', () => {
+  it('survive a round trip, whatever they contain', async () => {
     const name = fc
       .oneof(fc.string(), fc.string({ unit: fc.constantFrom('"', ',', ' ', 'a') }))
       .map((text) => text.trim())
@@ -28,7 +28,7 @@ describe('the names of classes as one text', () => {
       name.filter((name) => name !== ''),
       { minLength: 1 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.constantFrom(',', ', '), (names, separator) => {
         expect(splitNames(joinNames(names, separator))).toEqual(names)
       }),
@@ -76,9 +76,9 @@ describe('names are sorted', () => {
     ])
   })
 
-  it('into the same order from any initial order', () => {
+  it('into the same order from any initial order', async () => {
     const name = fc.string({ unit: fc.constantFrom('0', '1', '2', 'a', 'B', 'b', 'é', '-', '~') })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(name), fc.nat(), (names, seed) => {
         const turned = [
           ...names.slice(seed % (names.length + 1)),

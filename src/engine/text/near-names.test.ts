@@ -39,8 +39,8 @@ describe('didYouMean', () => {
     expect(didYouMean(given, names)).toBe('')
   })
 
-  it('finds a name with one error in it, among names that have little in common', () => {
-    fc.assert(
+  it('finds a name with one error in it, among names that have little in common', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...topologyNames), fc.nat(), (name, at) => {
         const i = at % name.length
         expect(

@@ -132,9 +132,9 @@ it('weights with few digits are scaled', () => {
   })
 })
 
-it('the spectral gap and the bound of the eigenvalues agree with a solver', () => {
+it('the spectral gap and the bound of the eigenvalues agree with a solver', async () => {
   const extra = fc.array(fc.tuple(fc.nat(7), fc.nat(7)), { maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 4, max: 8 }), extra, (side, more) => {
       const graph = read([bipartite(side), ...more.map((edge) => edge.join(' '))].join(';'))
       const values = new EigenvalueDecomposition(new Matrix(graph.matrix)).realEigenvalues.sort(

@@ -30,8 +30,8 @@ const disagreement = (values: number[]) =>
   Math.hypot(...values.map((v) => v - sum(values) / values.length))
 
 describe('mixing matrices', () => {
-  it('are doubly stochastic, non-negative and follow the graph', () => {
-    fc.assert(
+  it('are doubly stochastic, non-negative and follow the graph', async () => {
+    await fc.assert(
       fc.property(anyTopology, ({ topology, n, seed, round }) => {
         const W = mixingMatrix(topology, n, { seed, round })
         const graph = buildGraph(topology, n, { seed, round })
@@ -51,8 +51,8 @@ describe('mixing matrices', () => {
 
   it('mix: every topology is connected, so the spectral gap is positive and at most 1', {
     tags: 'long',
-  }, () => {
-    fc.assert(
+  }, async () => {
+    await fc.assert(
       fc.property(anyTopology, ({ topology, n }) => {
         const gap = gapPerRound(topology, n)
         expect(gap).toBeGreaterThan(0)

@@ -23,9 +23,9 @@ it('gives round numbers around the values', () => {
   })
 })
 
-it('always encloses the values, with a few ascending ticks', () => {
+it('always encloses the values, with a few ascending ticks', async () => {
   const value = fc.double({ min: 1e-9, max: 1e9, noNaN: true })
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, fc.boolean(), (a, b, log) => {
       const { domain, ticks } = chooseAxisTicks(
         { min: Math.min(a, b), max: Math.max(a, b) },

@@ -219,13 +219,13 @@ describe('drafts', () => {
     expect(checkDraft(toDraft(config)).config).toEqual(config)
   })
 
-  it('never throw, whatever is typed', { tags: 'long' }, () => {
+  it('never throw, whatever is typed', { tags: 'long' }, async () => {
     const path = fc.oneof(
       fc.constantFrom(...flattenVariantFields(runFields).map((field) => field.path)),
       fc.string(),
       fc.constantFrom('__proto__', 'constructor', 'algorithm', 'algorithm.__proto__.x'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(path, fc.oneof(fc.string(), fc.boolean())), (draft) => {
         const { config, issues } = checkDraft(draft)
         expect(config === null).toBe(Object.keys(issues).length > 0)

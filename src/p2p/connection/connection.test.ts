@@ -64,9 +64,9 @@ it('ignores invalid parameters and reports them', () => {
   expect(problems[1].message).toBe('got "maybe"; expected true or false')
 })
 
-it('never throws, whatever the URL contains', () => {
+it('never throws, whatever the URL contains', async () => {
   const name = fc.constantFrom('peer', 'secure', 'ice')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(name, fc.string())), (pairs) => {
       const url = new URL(http)
       for (const [key, value] of pairs) url.searchParams.append(key, value)

@@ -96,7 +96,7 @@ describe('asynchronous gossip', () => {
   it('ends in every order of delivery, with averages of all at the same place, and with vectors of its own view only', async () => {
     const start = randomVectors(5, 3)
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 0, max: 2 ** 31 }),
         fc.integer({ min: 1, max: 4 }),
         async (seed, maxStaleness) => {

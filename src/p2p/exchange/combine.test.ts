@@ -84,8 +84,8 @@ describe('on random messages', () => {
 
   test.each([...MESSAGE_KINDS, 'any'] as const)(
     '%s: the bits of the sum over whole vectors, in order',
-    (kind) => {
-      fc.assert(
+    async (kind) => {
+      await fc.assert(
         fc.property(sizes, fc.boolean(), ({ seed, size, count }, isMean) => {
           const uniform = createUniformRandom(seed)
           const sort = () =>
@@ -106,8 +106,8 @@ describe('on random messages', () => {
     },
   )
 
-  test('a sparse result names each position that any message names, once', () => {
-    fc.assert(
+  test('a sparse result names each position that any message names, once', async () => {
+    await fc.assert(
       fc.property(sizes, ({ seed, size, count }) => {
         const uniform = createUniformRandom(seed)
         const messages = Array.from({ length: count }, () =>
@@ -125,8 +125,8 @@ describe('on random messages', () => {
     )
   })
 
-  test('the result shares no memory with the messages', () => {
-    fc.assert(
+  test('the result shares no memory with the messages', async () => {
+    await fc.assert(
       fc.property(anyMessage(50), (message) => {
         const buffers = (of: Message) =>
           Object.values(of).flatMap((part) => (ArrayBuffer.isView(part) ? [part.buffer] : []))

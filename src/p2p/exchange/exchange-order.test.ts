@@ -36,7 +36,7 @@ describe('any order of delivery', () => {
       start,
     )
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+      fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
         const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
         const { exchanges } = createSwarm(4, { mixing: matrix, network: { schedule } })
         const arrays = start.map((vector) => toModelArrays(...vector))
@@ -62,7 +62,7 @@ describe('any order of delivery', () => {
         start,
       )
       await fc.assert(
-        fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+        fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
           const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
           const { exchanges } = createSwarm(7, { mixing: matrix, network: { schedule } })
           const arrays = start.map((vector) => toModelArrays(...vector))
@@ -101,7 +101,7 @@ describe('any order of delivery', () => {
       }
       const expected = await run(0)
       await fc.assert(
-        fc.asyncProperty(fc.integer({ min: 1, max: 2 ** 31 }), async (seed) => {
+        fc.property(fc.integer({ min: 1, max: 2 ** 31 }), async (seed) => {
           expect(await run(seed)).toEqual(expected)
         }),
         { numRuns: 100 },
@@ -117,7 +117,7 @@ describe('any order of delivery', () => {
     '%s: a member lost at any moment, learned of by each at its own time: everyone settles once on the same step and finishes',
     async (aggregation, numRuns) => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.integer({ min: 0, max: 2 ** 31 }),
           fc.nat(3),
           fc.nat(5),

@@ -21,13 +21,13 @@ const steps: ((document: RoomDocument, id: string, text: string) => RoomDocument
   (document, id, text) => ({ ...document, plan: { [text]: id } }),
 ]
 
-it('stays equal to the host’s, in the same order, at a tab that receives only the diffs', () => {
+it('stays equal to the host’s, in the same order, at a tab that receives only the diffs', async () => {
   const step = fc.tuple(
     fc.constantFrom(...steps),
     fc.nat(5).map((n) => `tab-${n}`),
     fc.string({ maxLength: 5 }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(step, { maxLength: 6 })), (turns) => {
       let [host, other] = [
         createRoomDocument('tab-host', tab, null),

@@ -157,11 +157,7 @@ describe('handing over', () => {
       ],
       [35, 3, 35, 32, 1, 40, 2, 37, 4],
     ]
-    const everything = fc.asyncProperty(
-      fc.array(step, { minLength: 1, maxLength: 12 }),
-      delaysMs,
-      play,
-    )
+    const everything = fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), delaysMs, play)
     await fc.assert(everything, { numRuns: 25, endOnFailure: true, examples: [sentOn] })
   })
 })

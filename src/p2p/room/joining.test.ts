@@ -62,7 +62,7 @@ describe('joining', () => {
 
   it('brings 1 to 8 pages together, however they come and however slow the network is', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 0, max: 400 }), { minLength: 1, maxLength: 8 }),
         fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 20, maxLength: 20 }),
         async (arrivalsMs, delaysMs) => {

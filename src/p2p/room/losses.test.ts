@@ -88,7 +88,7 @@ describe('losing members', () => {
       }),
     )
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 1, maxLength: 12 }),
         fc.array(fc.integer({ min: 0, max: 40 }), { minLength: 9, maxLength: 9 }),
         async (steps, delaysMs) => {

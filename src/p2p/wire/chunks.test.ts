@@ -24,12 +24,12 @@ const feed = (reassembler: Reassembler, chunks: ArrayBuffer[]): Reassembled[] =>
 const faults = (results: Reassembled[]) => results.flatMap(({ fault }) => fault ?? [])
 
 describe('round trip', () => {
-  test('whole messages come out, of any length and chunk size, and the headers are as many bytes as framingBytes says', () => {
+  test('whole messages come out, of any length and chunk size, and the headers are as many bytes as framingBytes says', async () => {
     const message = fc.tuple(
       fc.constantFrom('frame', 'control' as const),
       fc.uint8Array({ maxLength: 300 }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(message, { maxLength: 5 }),
         fc.integer({ min: 17, max: 100 }),
@@ -151,7 +151,7 @@ describe('what goes wrong', () => {
 
   test('arbitrary chunks never throw, nothing is held beyond the cap, and no message is longer than it', {
     tags: 'long',
-  }, () => {
+  }, async () => {
     const header = fc.tuple(
       fc.integer({ min: 0, max: 2 }),
       fc.integer({ min: 0, max: 3 }),
@@ -178,7 +178,7 @@ describe('what goes wrong', () => {
         ),
       },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(chunk, { maxLength: 30 }), (chunks) => {
         const reassembler = new Reassembler({ maxMessageBytes: () => 25 })
         for (const result of feed(reassembler, chunks))

@@ -28,8 +28,8 @@ function throughBytes(message: Message, float16 = false): Message | null {
 describe('round trip', () => {
   test.each(MESSAGE_KINDS)(
     '%s: sizes from 1 to 5,000, from nothing to everything, bit for bit',
-    (kind) => {
-      fc.assert(
+    async (kind) => {
+      await fc.assert(
         fc.property(arbitraryMessages(kind, 5_000), (message) => {
           const read = throughBytes(message)
           expect(read && toComparableBits(read)).toEqual(toComparableBits(message))
@@ -39,8 +39,8 @@ describe('round trip', () => {
     },
   )
 
-  test('float16: the receiver gets what the sender predicts, and forwards it unchanged', () => {
-    fc.assert(
+  test('float16: the receiver gets what the sender predicts, and forwards it unchanged', async () => {
+    await fc.assert(
       fc.property(arbitraryMessages('dense', 5_000), (message) => {
         const received = roundAsReceived(message, true)
         const read = throughBytes(message, true)

@@ -10,8 +10,8 @@ test('gives the check value of the standard', () => {
   )
 })
 
-test('is the same in pieces as at once, in Node and in browsers', () => {
-  fc.assert(
+test('is the same in pieces as at once, in Node and in browsers', async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 100 }),
       fc.uint8Array({ maxLength: 100 }),

@@ -94,7 +94,7 @@ test('payload is the encoded bytes by formula, and zeros that fill up are framin
   }
 })
 
-test('by kind they add up to the payload', () => {
+test('by kind they add up to the payload', async () => {
   const kind = fc.constantFrom(
     'model',
     'momentum',
@@ -104,7 +104,7 @@ test('by kind they add up to the payload', () => {
     'evaluation',
     'state' as const,
   )
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ kind, message: anyMessage(40) }), { maxLength: 6 }),
       (arrays) => {
@@ -119,7 +119,7 @@ test('by kind they add up to the payload', () => {
   )
 })
 
-test('every byte is counted once, whatever the message is', () => {
+test('every byte is counted once, whatever the message is', async () => {
   const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 })
   const message = fc.oneof(
     fc
@@ -137,7 +137,7 @@ test('every byte is counted once, whatever the message is', () => {
       return buffer
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(message, fc.nat(100), (buffer, headers) => {
       const count = countFrame(buffer, headers)
       expect(totalBytes(count)).toBe(buffer.byteLength + headers)

@@ -91,8 +91,8 @@ function tamper(frame: Frame, write: (view: DataView) => void): ArrayBuffer {
 }
 
 describe('round trip', () => {
-  test('returns what was encoded, bit for bit, whatever the sorts of messages, with NaN and infinities', () => {
-    fc.assert(
+  test('returns what was encoded, bit for bit, whatever the sorts of messages, with NaN and infinities', async () => {
+    await fc.assert(
       fc.property(anyFrame, (frame) => {
         const decoded = decodeFrame(encodeFrame(frame))
         expect(decoded).toEqual({ ok: true, frame })
@@ -153,16 +153,16 @@ describe('hostile input', () => {
     expect(decodeFrame(buffer).ok).toBe(false)
   }
 
-  test('random bytes are refused and never throw', () => {
-    fc.assert(
+  test('random bytes are refused and never throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => never(copy(bytes))),
       { numRuns: 3_000 },
     )
   })
 
-  test('random fields behind a valid checksum never throw', () => {
+  test('random fields behind a valid checksum never throw', async () => {
     const field = fc.tuple(fc.integer({ min: 4, max: 95 }), fc.integer({ min: 0, max: 255 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(field, { minLength: 1, maxLength: 12 }), (fields) => {
         const buffer = tamper(
           { ...sample, arrays: [...sample.arrays, ...sample.arrays] },
@@ -179,8 +179,8 @@ describe('hostile input', () => {
     )
   })
 
-  test('a truncated or prolonged frame is refused', () => {
-    fc.assert(
+  test('a truncated or prolonged frame is refused', async () => {
+    await fc.assert(
       fc.property(
         anyFrame,
         fc.nat(),
@@ -207,8 +207,8 @@ describe('hostile input', () => {
     }
   })
 
-  test('a flipped bit in a random frame is detected', () => {
-    fc.assert(
+  test('a flipped bit in a random frame is detected', async () => {
+    await fc.assert(
       fc.property(anyFrame, fc.nat(), (frame, place) => {
         const message = encodeFrame(frame)
         const bit = place % (8 * message.byteLength)

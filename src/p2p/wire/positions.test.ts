@@ -16,8 +16,8 @@ function written(positions: Uint32Array, size: number) {
   return { coding, bytes }
 }
 
-test('positions survive a round trip in every code', () => {
-  fc.assert(
+test('positions survive a round trip in every code', async () => {
+  await fc.assert(
     fc.property(
       fc.integer(),
       fc.integer({ min: 1, max: 5_000 }),
@@ -72,8 +72,8 @@ test.each([
 })
 
 describe('bytes that are not exactly the positions', () => {
-  test('one byte less or more', () => {
-    fc.assert(
+  test('one byte less or more', async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.integer({ min: 1, max: 2_000 }),
@@ -95,10 +95,10 @@ describe('bytes that are not exactly the positions', () => {
     )
   })
 
-  test('whatever is read ascends below the size, and has only one encoding', () => {
+  test('whatever is read ascends below the size, and has only one encoding', async () => {
     const names = fc.constantFrom('bitmap', 'varint', 'rice' as const)
     const bytes = fc.uint8Array({ maxLength: 12 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         names,
         fc.nat(33),

@@ -61,9 +61,9 @@ describe('the insight from a training thread', () => {
     expect(findInsight('b')?.evaluations).toEqual([])
   })
 
-  it('restores every cell of a confusion matrix', () => {
+  it('restores every cell of a confusion matrix', async () => {
     const counts = fc.array(fc.integer({ min: 0, max: 10_000 }), { minLength: 49, maxLength: 49 })
-    fc.assert(
+    await fc.assert(
       fc.property(counts, (cells) => {
         const confusion = Uint32Array.from(cells)
         const recordedPredictions = findPredictionsAt(

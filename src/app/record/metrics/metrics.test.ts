@@ -37,8 +37,8 @@ it('a store returns the copy of the data set with the event of the first step', 
 })
 
 describe('downsampleLine', () => {
-  it('keeps all points of a short line, and otherwise at most the limit, in order and with both ends', () => {
-    fc.assert(
+  it('keeps all points of a short line, and otherwise at most the limit, in order and with both ends', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.double(), { minLength: 1, maxLength: 900 }),
         fc.integer({ min: 3, max: 500 }),

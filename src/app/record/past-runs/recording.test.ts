@@ -44,9 +44,9 @@ function sumsOf(metrics: MetricsStore) {
   }
 }
 
-it('contains exactly the events up to the sought time, wherever the cursor was before', () => {
+it('contains exactly the events up to the sought time, wherever the cursor was before', async () => {
   const whole = createMetricsStore(events)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.double({ min: -1, max: 7, noNaN: true }), { minLength: 1, maxLength: 8 }),
       (places) => {

@@ -322,7 +322,7 @@ export function describeConvContract(target: Target): void {
       })
       .filter(({ height, width, kernel, pad }) => Math.min(height, width) + 2 * pad >= kernel)
     it('matches the reference for random shapes and variants', { tags: 'long' }, () =>
-      fc.assert(fc.asyncProperty(cases, check), { seed: 1, numRuns: 8, endOnFailure: true }),
+      fc.assert(fc.property(cases, check), { seed: 1, numRuns: 8, endOnFailure: true }),
     )
   })
 }

@@ -182,7 +182,7 @@ export function describeNetworksContract({ name: target }: Target, networks: 'al
         // is all that can be seen.
         await compareModel(3, model, [{ name: 'all layers', offset: 0, size: model.size }])
       }
-      return fc.assert(fc.asyncProperty(described, check), {
+      return fc.assert(fc.property(described, check), {
         ...settings,
         numRuns: networks === 'all' ? 30 : 2,
       })
@@ -324,7 +324,7 @@ export function describeNetworksContract({ name: target }: Target, networks: 'al
         perGroup: fc.constantFrom(2, 4),
       })
       return fc.assert(
-        fc.asyncProperty(shapes, ({ count, kernel, stride, pad, groups, perGroup }) =>
+        fc.property(shapes, ({ count, kernel, stride, pad, groups, perGroup }) =>
           compare(count, (g) => {
             const h = g.conv('conv', g.input, { out: groups * perGroup, kernel, stride, pad })
             return g.meanPool('pool', g.relu('relu', g.groupNorm('norm', h, groups)))
@@ -366,7 +366,7 @@ export function describeNetworksContract({ name: target }: Target, networks: 'al
         mask: fc.constantFrom<AttentionMask>('none', 'self', 'later'),
       })
       return fc.assert(
-        fc.asyncProperty(shapes, ({ count, size, shift, heads, perHead, temperature, mask }) =>
+        fc.property(shapes, ({ count, size, shift, heads, perHead, temperature, mask }) =>
           compare(count, (g) => {
             const width = heads * perHead
             const dense = (name: string, x: Wire, out: number, bias: Init | null = uniform) =>

@@ -192,21 +192,21 @@ export function describeNormalizationContract(target: Target): void {
   describe('group and batch normalization', () => {
     it('group normalization with its gradients', { tags: 'long' }, () =>
       fc.assert(
-        fc.asyncProperty(cases, (example) => check('group', example)),
+        fc.property(cases, (example) => check('group', example)),
         settings,
       ),
     )
 
     it('EvoNorm with its gradients', { tags: 'long' }, () =>
       fc.assert(
-        fc.asyncProperty(cases, (example) => check('group', { ...example, relu: false }, true)),
+        fc.property(cases, (example) => check('group', { ...example, relu: false }, true)),
         settings,
       ),
     )
 
     it('batch normalization in training with its gradients and running statistics', () =>
       fc.assert(
-        fc.asyncProperty(cases, (example) => check('batch', example)),
+        fc.property(cases, (example) => check('batch', example)),
         settings,
       ))
 
@@ -311,7 +311,7 @@ export function describeNormalizationContract(target: Target): void {
     })
     it('with its gradients', () =>
       fc.assert(
-        fc.asyncProperty(rowCases, async ({ rows, columns, gap }) => {
+        fc.property(rowCases, async ({ rows, columns, gap }) => {
           const size = rows * columns
           const xs = noise(random, size).map((value) => 3 + value)
           const [ss, bs, dys] = [

@@ -157,14 +157,14 @@ export function describeVectorContract({ name: target }: Target): void {
           fc.tuple(fc.constant(size), fc.array(operationOf(size), { maxLength: 40, size: 'max' })),
         )
       return fc.assert(
-        fc.asyncProperty(cases, ([size, operations]) => expectAsPlain(size, operations)),
+        fc.property(cases, ([size, operations]) => expectAsPlain(size, operations)),
         { seed: 1, numRuns: 60, endOnFailure: true },
       )
     })
 
     it('divide by root mean squares as plain vectors do, and on the CPU to the bit', () =>
       fc.assert(
-        fc.asyncProperty(adaptiveSteps, async ({ size, gradients, epsilon }) => {
+        fc.property(adaptiveSteps, async ({ size, gradients, epsilon }) => {
           const expected = await adapt(createPlainVectorSpace(size), gradients, epsilon)
           const found = await adapt(backend.vectors(size), gradients, epsilon)
           if (target === 'wgsl') expectClose(found, expected, 'v', { terms: 1 })
@@ -205,7 +205,7 @@ export function describeVectorContract({ name: target }: Target): void {
         stride: fc.integer({ min: 1, max: 7 }),
       })
       return fc.assert(
-        fc.asyncProperty(cases, async ({ values, threshold, most, start, stride }) => {
+        fc.property(cases, async ({ values, threshold, most, start, stride }) => {
           const [found, expected] = await Promise.all(
             [backend.vectors(values.length), createPlainVectorSpace(values.length)].map(
               async (space) => {

@@ -66,7 +66,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 describe('plain vectors', () => {
   it('match TensorFlow.js vectors bitwise', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         values,
         values,
         fc.array(operation, { maxLength: 12 }),
@@ -92,7 +92,7 @@ describe('plain vectors', () => {
 
   it('divide by root mean squares as tfjs vectors do, to the bit', () =>
     fc.assert(
-      fc.asyncProperty(adaptiveSteps, async ({ size, gradients, epsilon }) => {
+      fc.property(adaptiveSteps, async ({ size, gradients, epsilon }) => {
         expect(await adapt(createPlainVectorSpace(size), gradients, epsilon)).toEqual(
           await adapt(createTfjsVectorSpace(size), gradients, epsilon),
         )

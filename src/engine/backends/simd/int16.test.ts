@@ -59,10 +59,10 @@ function product(
 it.each(layouts)(
   '%s: is exact for any shape, if the values are whole multiples of their scale',
   { tags: 'long' },
-  (layout) => {
+  async (layout) => {
     const sixteens = fc.integer({ min: 1, max: 10 }).map((count) => 16 * count)
     const shapes = fc.tuple(fc.integer({ min: 1, max: 140 }), sixteens, sixteens)
-    fc.assert(
+    await fc.assert(
       fc.property(shapes, ([rows, inputs, n]) => {
         const [m, k] = layout === 'weight gradient' ? [inputs, rows] : [rows, inputs]
         const most = k <= 32 ? 8191 : k <= 128 ? 4095 : 2047
@@ -192,7 +192,7 @@ const few = { seed: 1, numRuns: 12 }
 
 it('convolves by Winograd’s method within a percent, forward and in both gradients', {
   tags: 'long',
-}, () => {
+}, async () => {
   const shapes = fc.tuple(
     between(1, 5),
     between(1, 3, 4),
@@ -200,7 +200,7 @@ it('convolves by Winograd’s method within a percent, forward and in both gradi
     between(2, 5, 16),
     between(0, 1),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, ([batch, side, from, to, border]) => {
       const [x, w, y] = [
         batch * (side + 2 - 2 * border) ** 2 * from,
@@ -227,7 +227,7 @@ it('convolves by Winograd’s method within a percent, forward and in both gradi
   )
 })
 
-it('convolves with any kernel, stride and border within a percent, forward and in both gradients', () => {
+it('convolves with any kernel, stride and border within a percent, forward and in both gradients', async () => {
   const shapes = fc.tuple(
     between(1, 5),
     between(5, 13),
@@ -237,7 +237,7 @@ it('convolves with any kernel, stride and border within a percent, forward and i
     between(1, 2),
     between(0, 2),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, ([batch, side, from, to, kernel, stride, border]) => {
       const out = Math.floor((side + 2 * border - kernel) / stride) + 1
       const [x, w, y] = [
@@ -261,8 +261,8 @@ it('convolves with any kernel, stride and border within a percent, forward and i
   )
 })
 
-it('attends within a percent, with any number of tokens', () => {
-  fc.assert(
+it('attends within a percent, with any number of tokens', async () => {
+  await fc.assert(
     fc.property(between(32, 140), between(1, 4, 16), between(0, 1), (tokens, size, mask) => {
       const y = tokens * 2 * size
       const shape = [1, tokens, 2 * size, 2] as const

@@ -62,10 +62,7 @@ it.each([16, 8, 4, 2, 1] as const)(
       fc.float({ noNaN: true, noDefaultInfinity: true }),
     ])
       await fc.assert(
-        fc.asyncProperty(
-          fc.array(value, { minLength: 1, maxLength: 300, size: 'max' }),
-          expectSame,
-        ),
+        fc.property(fc.array(value, { minLength: 1, maxLength: 300, size: 'max' }), expectSame),
         { numRuns: 60 },
       )
     for (const values of [noise(20_001), [0, 0, 0]]) await expectSame(values)

@@ -109,12 +109,12 @@ it('says what is wrong in a file', () => {
   expect(() => read(changed('J\x09\0\0\0', ''))).toThrow(/"labels" is not a list of 3 labels/)
 })
 
-it('reports any damage with a message for the user', () => {
+it('reports any damage with a message for the user', async () => {
   const damage = fc.array(fc.tuple(fc.integer({ min: -150, max: 250 }), fc.nat(255)), {
     minLength: 1,
     maxLength: 3,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...fromPython), damage, ([, original], changes) => {
       const bytes = original.slice()
       for (const [offset, value] of changes) bytes[(offset + bytes.length) % bytes.length] = value

@@ -78,41 +78,37 @@ describe('prepareImages', () => {
   it('sorts by class and keeps the original order within each, for any labels', async () => {
     const labels = fc.array(fc.nat(9), { minLength: 1, maxLength: 8 })
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(labels, { minLength: 1, maxLength: 3 }),
-        labels,
-        async (train, test) => {
-          const { manifest, files } = await prepareImages(
-            cifar10,
-            {
-              train: train.map((part, index) => ({
-                name: `${index}.bin`,
-                bytes: buildOfficialBytes(cifar10, part),
-              })),
-              test: [{ name: 'test.bin', bytes: buildOfficialBytes(cifar10, test) }],
-            },
-            { partial: true, source: 'fixture' },
+      fc.property(fc.array(labels, { minLength: 1, maxLength: 3 }), labels, async (train, test) => {
+        const { manifest, files } = await prepareImages(
+          cifar10,
+          {
+            train: train.map((part, index) => ({
+              name: `${index}.bin`,
+              bytes: buildOfficialBytes(cifar10, part),
+            })),
+            test: [{ name: 'test.bin', bytes: buildOfficialBytes(cifar10, test) }],
+          },
+          { partial: true, source: 'fixture' },
+        )
+        const original = train.flatMap((part) => part.map((label, record) => ({ label, record })))
+        const order = original
+          .map((_, index) => index)
+          .sort((a, b) => original[a].label - original[b].label || a - b)
+        expect(Array.from(new Uint32Array(files['train-records.bin'].buffer))).toEqual(order)
+        expect(manifest.trainClassCounts).toEqual(
+          Array.from(
+            { length: 10 },
+            (_, label) => original.filter((one) => one.label === label).length,
+          ),
+        )
+        for (const [position, index] of order.entries())
+          expect(files['train.bin'][position * IMAGE_BYTES + 2]).toBe(
+            computeOfficialPixel(original[index].record, 2, 0),
           )
-          const original = train.flatMap((part) => part.map((label, record) => ({ label, record })))
-          const order = original
-            .map((_, index) => index)
-            .sort((a, b) => original[a].label - original[b].label || a - b)
-          expect(Array.from(new Uint32Array(files['train-records.bin'].buffer))).toEqual(order)
-          expect(manifest.trainClassCounts).toEqual(
-            Array.from(
-              { length: 10 },
-              (_, label) => original.filter((one) => one.label === label).length,
-            ),
-          )
-          for (const [position, index] of order.entries())
-            expect(files['train.bin'][position * IMAGE_BYTES + 2]).toBe(
-              computeOfficialPixel(original[index].record, 2, 0),
-            )
-          expect(Array.from(files['test-labels.bin'])).toEqual(test)
-          for (const [fileName, bytes] of Object.entries(computePreparedFileSizes(manifest)))
-            expect(files[fileName as keyof typeof files]?.length ?? 0).toBe(bytes)
-        },
-      ),
+        expect(Array.from(files['test-labels.bin'])).toEqual(test)
+        for (const [fileName, bytes] of Object.entries(computePreparedFileSizes(manifest)))
+          expect(files[fileName as keyof typeof files]?.length ?? 0).toBe(bytes)
+      }),
       { numRuns: 30 },
     )
   })

@@ -185,3 +185,15 @@ export const formatRowValue = (value: string | number | boolean): string =>
 export const listSettingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
   ...new Set(table.flatMap(({ settings }) => Object.keys(settings))),
 ]
+
+/** What the rows vary, as a sweep file names it: `algorithm d-sum or gmc; alpha 0.1 or 1`. */
+export function describeVariedSettings(table: readonly Pick<TableRow, 'settings'>[]): string {
+  const listValues = (name: string) =>
+    new Set(
+      table.flatMap(({ settings }) => (name in settings ? formatRowValue(settings[name]) : [])),
+    )
+  return listSettingNames(table)
+    .filter((name) => name !== 'name')
+    .map((name) => `${name} ${[...listValues(name)].join(' or ')}`)
+    .join('; ')
+}

@@ -236,6 +236,19 @@ function listTargetColumns(methods: readonly SweepMethod[], target: number): Col
   ]
 }
 
+/** How precisely the seeds determine the mean. Only pages have room for it; CSV has `low` and `high`. */
+export const intervalColumn: Column = {
+  key: 'interval',
+  title: 'Mean (95 % interval)',
+  getValue: ({ row }) => (row.r2 ?? row.accuracy)?.interval?.[0] ?? null,
+  format({ row }) {
+    const score = row.r2 ?? row.accuracy
+    if (!score?.interval) return EMPTY_CELL
+    const [mean, low, high] = [score.mean, ...score.interval].map((x) => formatTenths(100 * x))
+    return `${mean} % (${low} to ${high})`
+  },
+}
+
 const runsColumn: Column = {
   key: 'runs',
   title: 'Runs',

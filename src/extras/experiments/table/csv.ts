@@ -26,7 +26,7 @@ export function listTableCells(
       const { row, name, isPerWorker } = method
       const { accuracy, localAccuracy, r2, localR2, personalizedAccuracy } = row
       const scores = listSeedValues(method, getScore)
-      return {
+      const results = {
         ...toSettingCells(row.settings),
         ...toSettingCells(row.tuned ?? {}, 'tuned '),
         finished: row.finished,
@@ -45,6 +45,8 @@ export function listTableCells(
           localR2: localR2?.mean,
         }),
         ...(personalizedAccuracy && { personalizedAccuracy: personalizedAccuracy.mean }),
+      }
+      const comparison = {
         method: name,
         deviation: scores.length > 1 ? computeDeviation(scores) : null,
         uploadPerWorker: isPerWorker ? averageIfAny(listSeedValues(method, countRunUpload)) : null,
@@ -53,6 +55,7 @@ export function listTableCells(
         ),
         ...(target !== null && toTargetCells(method, target)),
       }
+      return [results, comparison]
     }),
   )
 }
@@ -76,22 +79,24 @@ export const formatTableCsv = (
 
 /** All runs, including trials. */
 export function formatRunsCsv(records: readonly RunRecord[]): string {
-  const rows = records.map((run) => ({
-    key: run.key,
-    purpose: run.purpose,
-    ...toSettingCells(run.settings),
-    status: run.status,
-    accuracy: run.accuracy?.averaged,
-    localAccuracy: run.accuracy?.mean,
-    worstAccuracy: run.accuracy?.worst,
-    payloadBytes: run.sentBytes?.payload,
-    framingBytes: run.sentBytes?.framing,
-    steps: run.steps,
-    seconds: run.seconds,
-    machine: run.machine,
-    ...(run.r2 && { r2: run.r2.averaged, localR2: run.r2.mean, worstR2: run.r2.worst }),
-    relativeCommunicationCost: run.relativeCommunicationCost,
-  }))
+  const rows = records.map((run) => [
+    {
+      key: run.key,
+      purpose: run.purpose,
+      ...toSettingCells(run.settings),
+      status: run.status,
+      accuracy: run.accuracy?.averaged,
+      localAccuracy: run.accuracy?.mean,
+      worstAccuracy: run.accuracy?.worst,
+      payloadBytes: run.sentBytes?.payload,
+      framingBytes: run.sentBytes?.framing,
+      steps: run.steps,
+      seconds: run.seconds,
+      machine: run.machine,
+      ...(run.r2 && { r2: run.r2.averaged, localR2: run.r2.mean, worstR2: run.r2.worst }),
+    },
+    { relativeCommunicationCost: run.relativeCommunicationCost },
+  ])
   return formatCsv(toCells(rows), { lineEnd: '\n' })
 }
 
@@ -103,7 +108,10 @@ const toSettingCells = (settings: Settings, prefix = '') =>
     ]),
   )
 
-function toCells(rows: Record<string, unknown>[]): unknown[][] {
-  const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
-  return [names, ...rows.map((row) => names.map((name) => row[name]))]
+/** @param rows each in two parts; all columns of the first parts come before those of the second */
+function toCells(rows: Record<string, unknown>[][]): unknown[][] {
+  const listNames = (part: number) => rows.flatMap((row) => Object.keys(row[part]))
+  const names = [...new Set([...listNames(0), ...listNames(1)])]
+  const lines = rows.map(([first, second]) => names.map((name) => first[name] ?? second[name]))
+  return [names, ...lines]
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { listSweepMethods } from '../figures/methods.ts'
 import { planSweep } from '../sweep/plan.ts'
 import { readSweep } from '../sweep/read-sweep.ts'
-import { buildSweepTable } from '../sweep/table.ts'
+import { buildSweepTable, describeVariedSettings } from '../sweep/table.ts'
 import { listTableCells } from './csv.ts'
 import { formatFullTable, formatPaperLatex, formatPaperMarkdown } from './text.ts'
 
@@ -121,4 +121,20 @@ it('gives the cost of a target only if every seed has reached it', () => {
     seedsAtTarget: 2,
     stepsToTarget: null,
   })
+})
+
+it('names the varied settings as the file does', () => {
+  const described = describeVariedSettings(listMethods().map(({ row }) => row))
+  expect(described).toBe('alpha 1 or 0.1')
+})
+
+it('keeps a setting that only a later row has before the columns that compare the rows', () => {
+  const [first, second] = listMethods()
+  const row = { ...second.row, settings: { ...second.row.settings, localSteps: 2 } }
+  const [header] = listTableCells([first, { ...second, row }], null)
+  expect(header.slice(header.indexOf('sentBytes')).slice(0, 3)).toEqual([
+    'sentBytes',
+    'localSteps',
+    'method',
+  ])
 })

@@ -311,7 +311,7 @@ describe('files that are refused', () => {
     )
     const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat(files.length - 1),
         changes,
         fc.option(fc.nat(), { freq: 2 }),

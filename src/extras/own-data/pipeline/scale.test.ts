@@ -10,7 +10,7 @@ const noise = (width: number, height: number) => ({
   data: new Uint8Array(3 * width * height).map(() => random.integer(256)),
 })
 
-it('shrinks like repeating every pixel, and then averaging whole blocks', () => {
+it('shrinks like repeating every pixel, and then averaging whole blocks', async () => {
   const size = fc.integer({ min: 5, max: 14 })
   const check = (width: number, height: number, side: number) => {
     const [image, own] = [noise(width, height), Math.min(width, height)]
@@ -29,7 +29,7 @@ it('shrinks like repeating every pixel, and then averaging whole blocks', () => 
       Uint8Array.from(sums, (total) => Math.round(total / (own * own))),
     )
   }
-  fc.assert(fc.property(size, size, fc.integer({ min: 1, max: 5 }), check), {
+  await fc.assert(fc.property(size, size, fc.integer({ min: 1, max: 5 }), check), {
     seed: 1,
     numRuns: 30,
   })

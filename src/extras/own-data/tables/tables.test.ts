@@ -27,8 +27,8 @@ const fitOf = (tables: Table[], choice: ColumnChoice) =>
   )
 
 describe('a number in a row', () => {
-  it('is quantized to the nearest byte, and 0 stays exact', () => {
-    fc.assert(
+  it('is quantized to the nearest byte, and 0 stays exact', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: -20, max: 20, noNaN: true }), (value) => {
         const errors = Array.from({ length: 256 }, (_, byte) =>
           Math.abs(dequantizeFeature(byte) - value),
@@ -168,9 +168,9 @@ describe('several tables', () => {
     expect(sums).toEqual([12n, 6n, 6n, 11n, 0n])
   })
 
-  it('have the same sums after up to 128 workers have averaged them in float32', () => {
+  it('have the same sums after up to 128 workers have averaged them in float32', async () => {
     const sum = fc.bigInt({ min: -(1n << 270n), max: 1n << 270n })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(sum, sum), { minLength: 1, maxLength: 128, size: 'max' }),
         (parts) => {

@@ -53,7 +53,7 @@ it.each(['top-k', 'sampled-top-k', 'block'])(
       const [found, expected] = await compressed({ id, ratio }, values)
       expect(found).toEqual(expected)
     }
-    await fc.assert(fc.asyncProperty(vectors, fc.constantFrom(0.001, 0.1, 0.3, 1), expectSame), {
+    await fc.assert(fc.property(vectors, fc.constantFrom(0.001, 0.1, 0.3, 1), expectSame), {
       numRuns: 20,
     })
     await expectSame(initialParameters(resnet, 1), 0.01)

@@ -22,7 +22,7 @@ import {
 import { migrateRunKeys } from '../../sweep/former-keys.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { formatRowValue, listSettingNames } from '../../sweep/table.ts'
+import { describeVariedSettings, formatRowValue, listSettingNames } from '../../sweep/table.ts'
 import { listPossibleRuns } from '../../sweep/tuning.ts'
 import { formatFullTable } from '../../table/text.ts'
 import { type Claim, planClaim, scales } from '../paper/claim.ts'
@@ -214,6 +214,8 @@ function formatSection(
   }
   if (curves) paragraphs.push(`![${curves.figure.title}](${figurePath})`, curves.caption)
   if (includesRows) paragraphs.push(formatFullTable(listSweepMethods(summary, configs)))
+  const variedSettings = describeVariedSettings(table)
+  if (!claim && variedSettings) paragraphs.push(`Varied: ${variedSettings}.`)
   if (configs.size > 0)
     paragraphs.push(
       `All runs: ${describeSharedSettings([...configs.values()], listSettingNames(table))}.`,

@@ -3,7 +3,7 @@ import { useState } from 'react'
 import { matchesSearch } from '../../../../app/api/base.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { readNumberInRange } from '../../../../engine/index.ts'
-import { listColumns } from '../../table/columns.ts'
+import { intervalColumn, listColumns } from '../../table/columns.ts'
 import {
   chooseDefaultTarget,
   describeSharedConfig,
@@ -42,6 +42,7 @@ export function SweepResults({
     curves.map(({ method }) => method),
     hasResults ? (targetAccuracy ?? defaultTarget) / 100 : null,
   )
+  if (curves.some(({ row }) => row.finished > 1)) columns.push(intervalColumn)
   const sortColumn = columns.find(({ key }) => key === sortOrder.column)
   const sortBy = ({ method, rank }: SweepCurve) => (sortColumn ? sortColumn.getValue(method) : rank)
   const matchingCurves = curves.filter(({ method, row }) =>

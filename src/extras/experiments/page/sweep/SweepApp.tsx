@@ -3,6 +3,7 @@ import { Page } from '../../../../app/api/side-page.ts'
 import { Card, SectionBoundary } from '../../../../app/api/widgets.ts'
 import { buildSweepNotebook } from '../../figures/notebook.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { describeVariedSettings } from '../../sweep/table.ts'
 import { useLabCommand } from '../results/CopyCommand.tsx'
 import { buildSweepCurves } from '../results/curves.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
@@ -111,6 +112,8 @@ function StatusCard({
         .join('; ') || '–',
     ])
   }
+  const variedSettings = describeVariedSettings(summary.table)
+  if (variedSettings) facts.push([texts.facts.varied, variedSettings])
   facts.push([texts.facts.written, formatDateTime(writtenAtMs)])
   return (
     <Card title={texts.status[status]}>

@@ -21,6 +21,7 @@ export const texts = {
     underWay: 'Running',
     end: 'Expected end',
     machines: 'Machines',
+    varied: 'Varied',
     written: 'File written',
   },
   done: (done: number, all: number, failed: number) =>

@@ -19,7 +19,7 @@ it('reports invalid fields, and keeps the others', () => {
   expect(problems[1].message).toContain('got "7"; allowed: ')
 })
 
-it('any URL gives an experiment that can be run', () => {
+it('any URL gives an experiment that can be run', async () => {
   const field = fc.constantFrom(
     'preset',
     'methods',
@@ -34,7 +34,7 @@ it('any URL gives an experiment that can be run', () => {
     fc.string(),
     fc.constantFrom('plane', 'large', '1,50', 'gmc', '0.3', '1e400'),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(field, text)), (entries) => {
       expect(
         checkExperiment(parseExperimentQuery(new URLSearchParams(entries)).texts).issues,

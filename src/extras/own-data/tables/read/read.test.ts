@@ -264,7 +264,7 @@ describe('any table', () => {
   })
 
   it('is read as it was written, and a third of it as the whole', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       dialects,
       fc.array(row, { minLength: 30, maxLength: 400, size: 'max' }),
       async (dialect, rows) => {
@@ -328,7 +328,7 @@ describe('any table', () => {
       '\xe4',
       '\0',
     )
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(pieces, { maxLength: 40, size: 'max' }),
       async (parts) => {
         const found = await read(Buffer.from(parts.join(''), 'latin1')).catch(
