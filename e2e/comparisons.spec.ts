@@ -85,9 +85,8 @@ test('after any edits, runs, comparisons, reloads and lessons, what the form sho
     },
   }
   const all = Object.keys(actions) as (keyof typeof actions)[]
-  const shuffled = await fc
-    .sample(fc.shuffledSubarray(all, { minLength: all.length }), { seed: 1, numRuns: 2 })
-    .flat()
+  const orders = fc.shuffledSubarray(all, { minLength: all.length })
+  const shuffled = (await fc.sample(orders, { seed: 1, numRuns: 2 })).flat()
   for (const name of ['run', 'compare', ...shuffled] as const)
     await test.step(name, async () => void (await actions[name]()))
 })

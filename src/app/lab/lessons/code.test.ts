@@ -30,9 +30,9 @@ it.each([
     /at most 4000 characters/,
   ],
   [
-    'a title nested too deeply to be written again',
+    'a title that is nested very deeply',
     `{"title":${nested(40_000)}}`,
-    /nested too deeply/,
+    /got \[\[\[/,
   ],
   [
     'thousands of unknown fields in all configurations',

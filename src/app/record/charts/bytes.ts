@@ -67,7 +67,7 @@ export const communicationChart: Chart = {
   comparesWorkers: true,
   title: 'Communication',
   unit: 'upload per worker in MB',
-  help: 'What a worker has sent, as the mean over all workers. The dotted line is the same without compression. Control messages are counted when the run ends, and top the last column.',
+  help: 'The bytes that a worker has uploaded, as the mean over all workers. The dotted line is the same without compression. Control messages are counted when the run ends, and top the last column.',
   format: (megabytes) => formatBytes(Math.round(megabytes * MEGABYTE)),
   formatTick: formatNumber,
   fromZero: true,
