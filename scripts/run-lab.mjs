@@ -2,7 +2,7 @@
 // hundreds of sources.
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { readFile, utimes } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -22,7 +22,7 @@ const entryPoints = {
   'compile-step': 'src/extras/measure/bench/compile-step.ts',
 }
 const BUNDLE_KEY = `bundle of ${projectFolder}`
-/** Old bundles are kept for a day, because commands that still run may load more of their files. */
+/** Bundles are kept for a day after their last use: a command that still runs may load more files. */
 const KEPT_MS = 24 * 60 * 60 * 1000
 
 /**
@@ -73,10 +73,16 @@ async function freshBundle() {
     inProject('package-lock.json'),
   ]).slice(0, 16)
   const ready = inProject('.cache/lab', name)
-  if (existsSync(ready)) return ready
+  if (existsSync(ready)) return markAsUsed(ready)
   const { placeFor } = await import('../setup/places.mjs')
   const bundle = path.join(placeFor('.cache'), 'lab', name)
   if (!existsSync(bundle)) await build(bundle)
+  return markAsUsed(bundle)
+}
+
+async function markAsUsed(bundle) {
+  // This fails for a bundle of another user.
+  await utimes(bundle, new Date(), new Date()).catch(() => {})
   return bundle
 }
 
@@ -85,7 +91,9 @@ async function build(bundle) {
   mkdirSync(bundles, { recursive: true })
   for (const name of readdirSync(bundles)) {
     const old = path.join(bundles, name)
-    if (Date.now() - statSync(old).mtimeMs > KEPT_MS) await remove(old)
+    // Another process may have just renamed its temporary folder.
+    const stats = statSync(old, { throwIfNoEntry: false })
+    if (stats && Date.now() - stats.mtimeMs > KEPT_MS) await remove(old)
   }
   // Built in a temporary folder and renamed, so that an interrupted build is never loaded.
   const aside = `${bundle}-${process.pid}-${performance.now()}`

@@ -165,4 +165,25 @@ describe('a lock', () => {
     expect(await withLock(lockFile(), async () => 'done', { tickMs: 1, onWait })).toBe('done')
     expect(onWait).toHaveBeenCalledTimes(waits)
   })
+
+  it('goes to one at a time when several waiters find it stale', async () => {
+    writeFileSync(lockFile(), `999999999 ${hostname()} killed`)
+    const holders = []
+    let holderCount = 0
+    const hold = async () => {
+      holders.push(++holderCount)
+      await new Promise((resolve) => setTimeout(resolve, 5))
+      holderCount--
+    }
+    const options = { tickMs: 1, expiryTicks: 1e9 }
+    await Promise.all([1, 2, 3, 4].map(() => withLock(lockFile(), hold, options)))
+    expect(holders).toEqual([1, 1, 1, 1])
+    expect(await fs.readdir(folder)).toEqual([])
+  })
+
+  it('is taken over even if a waiter was killed while it removed the lock', async () => {
+    writeFileSync(lockFile(), `999999999 ${hostname()} killed`)
+    writeFileSync(`${lockFile()}.stale`, '')
+    expect(await withLock(lockFile(), async () => 'done', { tickMs: 1 })).toBe('done')
+  })
 })

@@ -123,18 +123,22 @@ function effective(config: RunConfig): Draft {
   )
 }
 
-it('a copied command resolves to the same run in every shell', async () => {
-  const runs = await fc.sample(configs, { numRuns: 25, seed: 7 })
-  const commands = runs.map((config) =>
-    formatRepeatCommand(buildRepeatCommand({ config }, { evaluations: true }), 'lab'),
-  )
-  const inBash = wordsInBash(commands)
-  for (const [i, config] of runs.entries()) {
-    expect(effective(await configOf(inBash[i])), commands[i]).toEqual(effective(config))
-    expect(wordsInPowerShell(commands[i])).toEqual(inBash[i])
-  }
-  expect(new Set(runs.flatMap((config) => config.algorithm.id)).size).toBeGreaterThan(10)
-})
+// On Windows, `bash` may be the launcher of WSL.
+it.skipIf(process.platform === 'win32')(
+  'a copied command resolves to the same run in every shell',
+  async () => {
+    const runs = await fc.sample(configs, { numRuns: 25, seed: 7 })
+    const commands = runs.map((config) =>
+      formatRepeatCommand(buildRepeatCommand({ config }, { evaluations: true }), 'lab'),
+    )
+    const inBash = wordsInBash(commands)
+    for (const [i, config] of runs.entries()) {
+      expect(effective(await configOf(inBash[i])), commands[i]).toEqual(effective(config))
+      expect(wordsInPowerShell(commands[i])).toEqual(inBash[i])
+    }
+    expect(new Set(runs.flatMap((config) => config.algorithm.id)).size).toBeGreaterThan(10)
+  },
+)
 
 it('the command has as few flags as possible, and names the GPU backend that a browser has chosen', () => {
   const config = parseRunConfig({ algorithm: { id: 'gt-dsum' } })

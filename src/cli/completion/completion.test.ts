@@ -10,7 +10,9 @@ import { buildCompletionScript, completionShells } from './index.ts'
 import { listCompletionWords } from './words.ts'
 
 const program = createLabProgram(commandExtras)
-const isThere = (shell: string) => spawnSync(shell, ['--version']).status === 0
+/** On Windows, `bash` may be the launcher of WSL, which cannot open these files. */
+const isThere = (shell: string) =>
+  process.platform !== 'win32' && spawnSync(shell, ['--version']).status === 0
 
 let folder: string
 const fileOf = (shell: string) => path.join(folder, `lab.${shell}`)

@@ -1,7 +1,8 @@
 /*
  * A STUN server (RFC 8489) for the tabs of this computer. Browsers hide their local addresses behind
  * mDNS names, which cannot be resolved where multicast is blocked. They do reveal an address that a
- * STUN server has seen, and this one sees 127.0.0.1.
+ * STUN server has seen, and this one sees 127.0.0.1. It ignores a request's attributes, so it never
+ * answers with error 420 as section 6.3.1 would have it. Browsers send none that need it.
  */
 
 import { createSocket, type RemoteInfo } from 'node:dgram'

@@ -86,7 +86,9 @@ function findCommandForTerminal(): string {
   // folders up. A global installation has none.
   const installingProject = isPackage ? path.resolve(projectFolder, '../..') : projectFolder
   if (isPackage && !existsSync(path.join(installingProject, 'package.json'))) return commandName
-  const isInside = !path.relative(installingProject, userFolder).startsWith('..')
+  // On Windows, the way to another drive is an absolute path.
+  const wayToUser = path.relative(installingProject, userFolder)
+  const isInside = !wayToUser.startsWith('..') && !path.isAbsolute(wayToUser)
   if (!isInside) return `node ${quoteShellWord(labScript)}`
   if (!isPackage) return `node ${toForwardSlashes(path.relative(userFolder, labScript))}`
   // Not `npx tabswarm`: in any other folder, npx asks the public registry for this name, which

@@ -4,10 +4,10 @@
  */
 
 import { createHash } from 'node:crypto'
-import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
+import { acquireLock } from '../../../setup/lock.mjs'
 import { logIgnored, TUNING_LOCK_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 import { replaceFile } from './replace-file.ts'
@@ -24,27 +24,12 @@ async function writeTuning(key: string, tuning: object): Promise<void> {
   await replaceFile(getTuningFile(key), JSON.stringify({ key, ...tuning }))
 }
 
-/**
- * Waits for the lock file that lets only one process autotune at a time, and returns the function
- * that releases it. A stale lock is removed.
- */
-async function acquireTuningLock(): Promise<() => void> {
-  const lockFile = path.join(tuningsFolder, 'turn')
-  await mkdir(tuningsFolder, { recursive: true })
-  for (; ; await sleep(LOCK_POLL_MS))
-    try {
-      await writeFile(lockFile, '', { flag: 'wx' })
-      return () =>
-        void rm(lockFile, { force: true }).catch(
-          logIgnored('backend', 'ending a turn of autotuning'),
-        )
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-      const lockFileStats = await stat(lockFile).catch(() => null)
-      if (lockFileStats && Math.abs(Date.now() - lockFileStats.mtimeMs) > TUNING_LOCK_TIMEOUT_MS)
-        await rm(lockFile, { force: true })
-    }
-}
+/** Lets only one process autotune at a time. */
+const acquireTuningLock = () =>
+  acquireLock(path.join(tuningsFolder, 'turn'), {
+    tickMs: LOCK_POLL_MS,
+    expiryTicks: TUNING_LOCK_TIMEOUT_MS / LOCK_POLL_MS,
+  })
 
 /** The options of a `BackendSelector` in Node, which keeps each result of autotuning in a file. */
 export const nodeBackendOptions: { name: string; tunings: TuningStore } = {

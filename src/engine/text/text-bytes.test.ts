@@ -85,3 +85,12 @@ it.each([
 ])('says what is wrong with %j', (text, message) => {
   expect(() => parseJsonText(text)).toThrow(message)
 })
+
+it('names the line of a wrong byte that ends a piece of the file', async () => {
+  const bytes = Buffer.from(`${'a'.repeat(4_090)}\n\nCafé crowd\n`, 'latin1')
+  await expect(streamed(bytes, 4_096)).rejects.toThrow(/is not in UTF-8 \(line 3:/)
+})
+
+it('counts the lines of comments in the place of a JSON error', () => {
+  expect(() => parseJsonText('{\n/* a\nb\nc */\n"a": 1\n"b": 2}')).toThrow('line 6:')
+})

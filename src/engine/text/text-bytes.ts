@@ -107,7 +107,7 @@ export function createTextStream(
   ) => {
     let text: string
     try {
-      text = pendingCarriageReturn + decodeChunk(textDecoder, bytes)
+      text = pendingCarriageReturn + textDecoder.decode(bytes, { stream: true })
     } catch {
       throw createEncodingError(textDecoder.encoding, bytes, lineCount)
     }
@@ -139,30 +139,21 @@ export function createTextStream(
   })
 }
 
-/** What windows-1252 has in place of the control characters 0x80 to 0x9f. */
-const WINDOWS_1252_EXTRAS = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
-
-function decodeChunk(decoder: TextDecoder, bytes: Uint8Array): string {
-  const text = decoder.decode(bytes, { stream: true })
-  if (decoder.encoding !== 'windows-1252') return text
-  // Some versions of Node take windows-1252 for Latin-1, and leave the control characters.
-  return text.replace(
-    /[\x80-\x9f]/g,
-    (character) => WINDOWS_1252_EXTRAS[character.charCodeAt(0) - 0x80],
-  )
-}
-
 /**
  * Decodes bytes in an encoding that is known.
  * @throws TypeError if they are in another one, RangeError if there is no such encoding here
  */
 export const decodeAs = (encoding: string, bytes: Uint8Array): string =>
-  decodeChunk(new TextDecoder(encoding, { fatal: true }), bytes)
+  new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: true })
 
 /** Creates an error that names the first line with an unreadable character. */
 function createEncodingError(encoding: string, bytes: Uint8Array, linesBefore = 0): TextError {
   const lines = new TextDecoder(encoding).decode(bytes).split(/\r\n?|\n/)
-  const lineIndex = lines.findIndex((line) => line.includes('\ufffd'))
+  // The unreadable character may have been the last of the previous piece.
+  const lineIndex = Math.max(
+    0,
+    lines.findIndex((line) => line.includes('\ufffd')),
+  )
   const column = lines[lineIndex].indexOf('\ufffd')
   const excerpt = lines[lineIndex]
     .slice(Math.max(0, column - EXCERPT_RADIUS), column + EXCERPT_RADIUS)
@@ -181,9 +172,11 @@ const DECIMAL_COMMA_PATTERN = /:\s*(-?\d+),(\d+)\s*[,}\n]/
 const COMMENT_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
 const TRAILING_COMMA_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
 
-/** Removes comments and trailing commas from JSON. */
+/** Removes comments and trailing commas from JSON. The rest stays in its lines. */
 export const toStrictJson = (text: string): string =>
-  text.replace(COMMENT_PATTERN, '$1').replace(TRAILING_COMMA_PATTERN, '$1')
+  text
+    .replace(COMMENT_PATTERN, (comment, quoted?: string) => quoted ?? comment.replace(/[^\n]/g, ''))
+    .replace(TRAILING_COMMA_PATTERN, '$1')
 
 /** Parses JSON that people may have edited. @throws TextError that names the wrong line */
 export function parseJsonText(text: string): unknown {

@@ -166,3 +166,15 @@ it('a model with personal tensors never leaves its tab, whoever shares it', asyn
   expect(sendData).not.toHaveBeenCalled()
   expect([host.heard, watcher.heard]).toEqual([[], []])
 })
+
+it('does not ban the sender of a model if this tab fails to show it', async () => {
+  const [host, guest] = (await world.slowRoom(2, 1)).map(equip)
+  const banPeer = vi.spyOn(guest.room, 'banPeer')
+  const fail = vi.fn(() => {
+    throw new Error('an error of this tab')
+  })
+  guest.relay.listen(fail)
+  await teach(host.page, [host])
+  expect(fail).toHaveBeenCalledWith(taught(0.5))
+  expect(banPeer).not.toHaveBeenCalled()
+})

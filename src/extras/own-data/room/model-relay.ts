@@ -17,7 +17,7 @@ import {
   readTerms,
   writeSafetensors,
 } from '../../../cluster/index.ts'
-import { findUserData, type TrainedModel } from '../../../engine/index.ts'
+import { findUserData, logIgnored, type TrainedModel } from '../../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 
 export class ModelRelay {
@@ -93,11 +93,15 @@ export class ModelRelay {
   private receive(from: PeerId, file: ArrayBuffer): void {
     try {
       this.receivedModel = readSafetensors(new Uint8Array(file))
-      this.onModel?.(this.receivedModel)
     } catch {
       return this.room.banPeer(from, 'it sent a model that makes no sense')
     }
     if (this.runStatus) this.storeModel(this.runStatus, file)
+    try {
+      this.onModel?.(this.receivedModel)
+    } catch (error) {
+      logIgnored('room', 'showing a model that has arrived')(error)
+    }
   }
 
   private storeModel({ run }: RunStatus, file: ArrayBuffer): void {

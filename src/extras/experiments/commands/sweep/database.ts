@@ -3,11 +3,11 @@
  * server that several machines share.
  */
 
-import { existsSync, readFileSync } from 'node:fs'
-import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
-import { hostname } from 'node:os'
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { acquireLock } from '../../../../../setup/lock.mjs'
 import { logIgnored } from '../../../../engine/index.ts'
 import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
 
@@ -38,7 +38,7 @@ export class QueueError extends Error {
  * @throws QueueError if another process uses the folder, or if it cannot be written
  */
 export async function openEmbedded(folder: string): Promise<Database> {
-  const releaseLock = await acquireLockFile(`${folder}.lock`)
+  const releaseLock = await lockFolder(folder)
   const { PGlite } = await import('@electric-sql/pglite')
   if (!existsSync(folder)) await copyEmptyDatabase(folder)
   // A damaged database is replaced. It only contains the queue, which is filled again; results are
@@ -48,7 +48,7 @@ export async function openEmbedded(folder: string): Promise<Database> {
     await forgetEmptyDatabase()
     return PGlite.create(folder).catch(async (cause: unknown) => {
       await rm(folder, { recursive: true, force: true })
-      await releaseLock()
+      releaseLock()
       // PGlite's errors of the file system have no message.
       throw new QueueError(
         `the queue cannot be created in ${folder}, most likely because the disk is full. It needs 40 MB: free some space there, or name another --out`,
@@ -72,75 +72,22 @@ export async function openEmbedded(folder: string): Promise<Database> {
       ),
     async close() {
       await database.close()
-      await releaseLock()
+      releaseLock()
     },
   }
 }
 
-const LOCK_TOUCH_INTERVAL_MS = 10_000
-/**
- * If a lock file has not been touched for this long, its process is gone. This also works for
- * processes on other machines.
- */
-const STALE_LOCK_MS = 60_000
-
-/**
- * Takes a lock file, which also works if several machines share the disk. Resolves with a function
- * that releases it.
- */
-async function acquireLockFile(file: string): Promise<() => Promise<void>> {
-  const thisProcess = { host: hostname(), process: process.pid }
-  while (!(await createExclusively(file, JSON.stringify(thisProcess)))) {
-    const holder: typeof thisProcess | null = await readFile(file, 'utf8')
-      .then(JSON.parse)
-      .catch(() => null)
-    const lockStats = await stat(file).catch(() => null)
-    if (
-      holder &&
-      lockStats &&
-      Date.now() - lockStats.mtimeMs < STALE_LOCK_MS &&
-      (holder.host !== thisProcess.host || isAlive(holder.process))
-    )
-      throw new QueueError(
-        `${path.dirname(file)} is in use by another sweep: process ${holder.process} on ${holder.host}. One process at a time can work there; for more, on one machine or many, give --queue a PostgreSQL server. If that process is gone, try again in a minute`,
-      )
-    await rm(file, { force: true })
-  }
-  const timer = setInterval(
-    () =>
-      void utimes(file, new Date(), new Date()).catch(
-        logIgnored('sweep', 'renewing the database’s lock'),
-      ),
-    LOCK_TOUCH_INTERVAL_MS,
-  )
-  timer.unref()
-  return async () => {
-    clearInterval(timer)
-    await rm(file, { force: true })
-  }
-}
-
-/** Returns false if the file exists already. */
-async function createExclusively(file: string, content: string): Promise<boolean> {
-  try {
-    await writeFile(file, content, { flag: 'wx' })
-    return true
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    return false
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    // A killed process stays in the list as a zombie until its parent has noticed.
-    if (process.platform === 'linux' && /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')))
-      return false
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
-}
+/** Refuses a folder whose sweep is at work. The lock of one that has vanished expires in a minute. */
+const lockFolder = (folder: string) =>
+  acquireLock(`${folder}.lock`, {
+    expiryTicks: 120,
+    onWait({ pid, host, isActive }) {
+      if (isActive)
+        throw new QueueError(
+          `${path.dirname(folder)} is in use by another sweep: process ${pid} on ${host}. One process at a time can work there; for more, on one machine or many, give --queue a PostgreSQL server`,
+        )
+    },
+  })
 
 /** The longest pause between two attempts to reach a server again. */
 const MAX_RETRY_DELAY_MS = 30_000
