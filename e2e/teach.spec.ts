@@ -1,9 +1,9 @@
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page, Request } from '@playwright/test'
 import sharp from 'sharp'
-import { toTrainedModel, writeSafetensors } from '../src/cluster/index.ts'
+import { readSafetensors, toTrainedModel, writeSafetensors } from '../src/cluster/index.ts'
 import { buildModel } from '../src/engine/index.ts'
 import { type colors, SIDE, sheet } from './colored-sheets.ts'
 import { expect, type Tab, test } from './lab-fixture.ts'
@@ -227,12 +227,20 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   await page.getByLabel('A picture to try').setInputFiles(sheet('Blue', 900))
   await expect(saying(page, 'Your model')).toHaveText('Blue')
   await expect(page.getByText('Training will continue from papers.safetensors.')).toBeVisible()
+  // Through the reload, the page has remembered on which pictures this model was tested.
+  const unknownSplit = page.getByText('It was trained elsewhere.')
+  await expect(unknownSplit).toBeHidden()
   await page.getByRole('button', { name: 'Train', exact: true }).click()
   await tab.waitForPhase('finished')
   // The loss is small from the first step on, because training continues from the model in the
   // file.
   const [first] = (await tab.metrics()).filter((event) => event.type === 'step')
   expect(first.loss).toBeLessThan(0.3)
+  const other = readSafetensors(await readFile(file))
+  other.weights[0] += 1
+  await writeFile(file, writeSafetensors(other))
+  await page.getByLabel('safetensors file of a model').setInputFiles(file)
+  await expect(unknownSplit).toBeVisible()
 
   // A duplicate of the tab starts without pictures, and leaves those of the original alone.
   const [copy] = await Promise.all([

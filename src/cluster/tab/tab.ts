@@ -60,7 +60,7 @@ export class Tab {
   directLinks: DirectLink[] = []
   private lastTickMs = 0
   private shard: Examples | undefined
-  private getLocalExamples?: (config: RunConfig) => Examples | undefined
+  private getLocalExamples?: (config: RunConfig, worker: number) => Examples | undefined
 
   constructor(
     options: RoomOptions,
@@ -104,7 +104,8 @@ export class Tab {
       case 'prepare': {
         const switchboard = openSwitchboard?.() ?? null
         const localExamples =
-          findUserData(command.config) && (this.shard ?? this.getLocalExamples?.(command.config))
+          findUserData(command.config) &&
+          (this.shard ?? this.getLocalExamples?.(command.config, command.worker))
         return post(
           {
             ...command,
@@ -127,7 +128,9 @@ export class Tab {
   }
 
   /** Sets where this tab's worker gets its examples in runs with user data. */
-  offerExamples(getLocalExamples: (config: RunConfig) => Examples | undefined): void {
+  offerExamples(
+    getLocalExamples: (config: RunConfig, worker: number) => Examples | undefined,
+  ): void {
     this.getLocalExamples = getLocalExamples
   }
 

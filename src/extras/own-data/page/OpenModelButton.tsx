@@ -1,5 +1,6 @@
 import { Button, FileButton } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
+import { useRef } from 'react'
 import { addToLog } from '../../../app/api/lab.ts'
 import { readSafetensors } from '../../../cluster/index.ts'
 import { LabError, type TrainedModel } from '../../../engine/index.ts'
@@ -15,7 +16,10 @@ export function OpenModelButton({
 }: {
   onOpen(trained: TrainedModel, name: string): Promise<void> | void
 }) {
+  const resetInput = useRef<() => void>(null)
   const openFile = async (file: File | null) => {
+    // Browsers do not report a file that is chosen twice in a row, unless the input has been reset.
+    resetInput.current?.()
     if (!file) return
     try {
       await onOpen(readSafetensors(new Uint8Array(await file.arrayBuffer())), file.name)
@@ -32,6 +36,7 @@ export function OpenModelButton({
     <FileButton
       accept=".safetensors"
       onChange={openFile}
+      resetRef={resetInput}
       inputProps={{ 'aria-label': words.openFile }}
     >
       {(props) => (

@@ -1,6 +1,6 @@
 import { useMemo } from 'react'
 import type { LabActions } from '../../../app/api/lab.ts'
-import { addToLog, logAndRethrow, logErrors, useActions } from '../../../app/api/lab.ts'
+import { logAndRethrow, logErrors, useActions } from '../../../app/api/lab.ts'
 import { createWorkersFromModel, formatParentSetting } from '../../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput, type TrainedModel } from '../../../engine/index.ts'
 import { chooseColumns } from '../room/index.ts'
@@ -47,10 +47,6 @@ const createDataActions = ({ tab, launch, start }: LabActions) => ({
         ...protectLaunch({ config: input, simulated: false }, tab),
         parent: formatParentSetting(trained),
       })
-      addToLog(
-        'info',
-        'If the model has learned from some of these examples before, its test results are too good: they are split anew.',
-      )
       return tab.coordinator.start(config, createWorkersFromModel(trained, config))
     }),
 })

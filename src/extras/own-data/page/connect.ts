@@ -5,7 +5,7 @@ import { getModelRelay } from '../room/model-relay.ts'
 import { isTableModel, type TableModel } from '../tables/findings.ts'
 import { receiveImageModel } from './images/taught-models.ts'
 import { startTeachingSync } from './images/teaching.ts'
-import { buildTabExamples } from './own-examples.ts'
+import { offerTabExamples } from './own-examples.ts'
 import { receiveTableModel, startTableSync } from './tables/learning.ts'
 import { startOwnTextsSync } from './text/share-own-texts.ts'
 import { startTextSampling } from './text/text-samples.ts'
@@ -16,7 +16,7 @@ import { openLanguageModel, receiveLanguageModel } from './text/writing-store.ts
  * storing it, and receiving the models that other tabs have trained.
  */
 export function connectOwnData({ tab, createBackgroundRun }: Session): void {
-  tab.offerExamples(buildTabExamples)
+  tab.offerExamples(offerTabExamples)
   startTextSampling()
   if (isEmbedded) return
   void startTeachingSync(tab, createBackgroundRun())

@@ -20,8 +20,10 @@ import {
 import { getStoredImageShape } from '../images/own-images.ts'
 import { EXAMPLE_USE } from '../pipeline/given-split.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
+import { chooseHeldOutPositions } from '../pipeline/split.ts'
 import { measureImageStatistics, sampleForStatistics } from '../pipeline/statistics.ts'
 import { buildFriendShards } from './images/friends.ts'
+import { noteRunSplit } from './images/learned-images.ts'
 import {
   buildOwnImageExamples,
   givenTestImages,
@@ -51,7 +53,7 @@ const handlerByModality: Readonly<Record<UserData['presenceField'], ModalityHand
       // Friends have their own images, so this tab's images stay one shard. If this tab has too few
       // to be a worker, the run has one worker less, and the slice drops its shard.
       return friendShards.length > 0 && config.workers <= friendShards.length + 1
-        ? [buildOwnImageExamples(config), ...friendShards].slice(-config.workers)
+        ? [offerTabExamples(config, 0), ...friendShards].slice(-config.workers)
         : null
     },
   },
@@ -67,8 +69,20 @@ const getHandler = (config: RunConfig) =>
   handlerByModality[getModality(config).userData.presenceField]
 
 /** Returns this tab's examples for a run with own data: its images, its texts or its rows. */
-export const buildTabExamples = (config: RunConfig): Examples =>
-  getHandler(config).buildExamples(config)
+const buildTabExamples = (config: RunConfig): Examples => getHandler(config).buildExamples(config)
+
+/** Returns the examples of this tab's worker in a run that begins. */
+export function offerTabExamples(config: RunConfig, worker: number): Examples {
+  const examples = buildTabExamples(config)
+  noteImageSplit(config, () => chooseHeldOutPositions(examples, config, worker))
+  return examples
+}
+
+function noteImageSplit(config: RunConfig, getTestPositions: () => Set<number>): void {
+  if (config.dataset !== 'own') return
+  const images = listLabeledImages(config.classNames).map(({ bytes }) => bytes)
+  noteRunSplit({ parent: config.parent, images, getTestPositions })
+}
 
 /** Returns all examples from which the simulated workers of a run learn. */
 export const buildSimulatedExamples = (config: RunConfig): Examples[] =>
@@ -85,10 +99,11 @@ export function buildSimulatedShards(config: RunConfig): Examples[] | undefined 
   const owners = config.dataset === 'own' ? listImageOwners(config) : undefined
   const examples = buildTabExamples(config)
   const uses = examples.isTest?.map((isTest) => (isTest ? EXAMPLE_USE.test : EXAMPLE_USE.train))
-  const { shards, notes } = partitionExamples(
+  const { shards, notes, getTestPositions } = partitionExamples(
     { parts: [examples], areShards: false, owners, uses },
     config.partition === 'owners' && !owners ? { ...config, partition: 'iid' } : config,
   )
+  noteImageSplit(config, getTestPositions)
   for (const note of notes) addToLog('warning', note)
   return shards
 }

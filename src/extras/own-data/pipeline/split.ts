@@ -160,6 +160,11 @@ export function splitExamples(
       'dataset',
       `there are ${images.length} bytes for ${exampleCount} ${examplesNoun}; expected ${bytesPerExample} for each`,
     )
+  if (examples?.isTest && !examples.isTest.includes(1))
+    throw new LabError(
+      'dataset',
+      `there are no ${examplesNoun} to test on, because the model has learned from all ${exampleCount}; add some new ones`,
+    )
 
   const splitOff = (source: Examples, share?: number) => {
     const heldOutPositions = chooseHeldOutPositions(source, config, rank, share)

@@ -113,6 +113,7 @@ function Status({
       {openedModel && (
         <p>
           {words.continuesFrom(openedModel.name)}{' '}
+          {!openedModel.hasKnownSplit && `${words.unknownSplit} `}
           <button type="button" className="plain" onClick={forgetOpenedModel}>
             {words.startFromScratch}
           </button>

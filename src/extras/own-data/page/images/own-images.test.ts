@@ -1,8 +1,17 @@
 import { afterEach, expect, test } from 'vitest'
 import { useLab } from '../../../../app/api/lab.ts'
+import { formatParentSetting } from '../../../../cluster/index.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
-import { buildSimulatedShards } from '../own-examples.ts'
-import { addOwnImages, givenTestImages, listNewImages, replaceOwnImages } from './own-images.ts'
+import { splitExamples } from '../../pipeline/split.ts'
+import { buildSimulatedShards, offerTabExamples } from '../own-examples.ts'
+import { noteTrainedModel } from './learned-images.ts'
+import {
+  addOwnImages,
+  givenTestImages,
+  listNewImages,
+  replaceOwnImages,
+  useOwnImages,
+} from './own-images.ts'
 
 const IMAGE_BYTES = 32 * 32 * 3
 const createImage = (shade: number) => new Uint8Array(IMAGE_BYTES).fill(shade)
@@ -33,4 +42,45 @@ test('an image is new unless its class has it already', () => {
   addOwnImages('a', [createImage(1)])
   expect(listNewImages('a', [createImage(1), createImage(2)])).toEqual([createImage(2)])
   expect(listNewImages('b', [createImage(1)])).toHaveLength(1)
+})
+
+/** Adds images of these shades, lets a tab's run begin and end, and returns what it has used. */
+function teach(shades: number[], model: number, parent?: number) {
+  const classNames = ['a', 'b']
+  useLab.setState({ room: { ...room, classes: classNames.map((name) => ({ key: name, name })) } })
+  for (const shade of shades) addOwnImages(classNames[shade % 2], [createImage(shade)])
+  const config = parseRunConfig({
+    dataset: 'own',
+    classNames,
+    seed: model,
+    ...(parent && { parent: formatParentSetting({ weights: Float32Array.of(parent) }) }),
+  })
+  const { shard, test } = splitExamples(offerTabExamples(config, 1), config, 1)
+  noteTrainedModel(
+    Float32Array.of(model),
+    useOwnImages.getState().pictures.map(({ bytes }) => bytes),
+  )
+  const listShades = ({ images, labels }) => [...labels.keys()].map((i) => images[i * IMAGE_BYTES])
+  return { trained: listShades(shard), tested: listShades(test) }
+}
+const range = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i)
+
+test('a continued model is never tested on what it or its parents have learned', () => {
+  const first = teach(range(0, 40), 1)
+  // A run from scratch in between has another split.
+  expect(teach(range(40, 60), 2).tested.some((shade) => first.trained.includes(shade))).toBe(true)
+  const second = teach(range(60, 100), 3, 1)
+  const third = teach(range(100, 140), 4, 3)
+  const learned = [...first.trained, ...second.trained, ...third.trained]
+  expect(third.tested.filter((shade) => learned.includes(shade))).toEqual([])
+  expect(third.tested).toEqual(expect.arrayContaining([...first.tested, ...second.tested]))
+  expect(third.tested.length).toBeGreaterThan(second.tested.length)
+})
+
+test('a model that has learned from all images asks for new ones', () => {
+  const { trained } = teach(range(0, 40), 1)
+  replaceOwnImages(
+    useOwnImages.getState().pictures.filter(({ bytes }) => trained.includes(bytes[0])),
+  )
+  expect(() => teach([], 2, 1)).toThrow('has learned from all 32; add some new ones')
 })

@@ -24,6 +24,7 @@ import { type Pixels, toModelImage } from '../../pipeline/scale.ts'
 import { hidesClasses, type ImageCounts, type TaughtClass } from '../../room/taught-classes.ts'
 import { type ScaledImage, type ScalingOptions, scaleForStore } from './decode-images.ts'
 import { collectEmbeddings, highResolutionByImage } from './embeddings.ts'
+import { markContinuedTests } from './learned-images.ts'
 import { readCentralSquare } from './shrink.ts'
 
 /** The side in pixels of the largest images from which a run can learn. */
@@ -87,6 +88,9 @@ export function keepScaledImage({ bytes, highResolution }: ScaledImage): Uint8Ar
 export const useOwnImages = create<{ pictures: readonly OwnImage[] }>()(() => ({
   pictures: [],
 }))
+
+export const listOwnImageBytes = (): Uint8Array[] =>
+  useOwnImages.getState().pictures.map(({ bytes }) => bytes)
 
 let lastId = 0
 
@@ -159,18 +163,23 @@ export function listLabeledImages(
 
 /** Returns the examples from which this tab's worker learns in a run. */
 export function buildOwnImageExamples(
-  config: Pick<RunConfig, 'classNames' | 'imageSize' | 'testSplit'>,
+  config: Pick<RunConfig, 'classNames' | 'imageSize' | 'testSplit' | 'parent'>,
 ): Examples {
   const ownImages = listLabeledImages(config.classNames)
   const { imageShape } = resolveOwnImageFormat(config)
   const images = new Uint8Array(ownImages.length * countImageBytes(imageShape))
   for (const [i, { bytes }] of ownImages.entries())
     images.set(reshapeStoredImage(bytes, imageShape), i * countImageBytes(imageShape))
-  const isTest = Uint8Array.from(ownImages, ({ bytes }) => Number(givenTestImages.has(bytes)))
+  const storedImages = ownImages.map(({ bytes }) => bytes)
+  const givenTests = Uint8Array.from(storedImages, (bytes) => Number(givenTestImages.has(bytes)))
+  const isTest =
+    config.testSplit === 'auto' && givenTests.includes(1)
+      ? givenTests
+      : markContinuedTests(storedImages, config.parent)
   return {
     images,
-    ...(config.testSplit === 'auto' && isTest.includes(1) && { isTest }),
+    ...(isTest && { isTest }),
     labels: Uint8Array.from(ownImages, ({ label }) => label),
-    ...collectEmbeddings(ownImages.map(({ bytes }) => bytes)),
+    ...collectEmbeddings(storedImages),
   }
 }

@@ -15,8 +15,10 @@ import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
 import { OpenItem } from '../stored/open-item.ts'
 import { getBackboneStatus } from './background-embedding.ts'
 import { embeddingByImage, useBackbone } from './embeddings.ts'
+import { type ImageUses, noteTrainedModel, usesByImage } from './learned-images.ts'
 import {
   givenTestImages,
+  listOwnImageBytes,
   ownerByImage,
   replaceOwnImages,
   restoreOwnImages,
@@ -42,6 +44,7 @@ interface StoredImages {
     row?: Uint8Array
     owner?: string
     isTest?: boolean
+    uses?: ImageUses
   }[]
   /** undefined before the first model */
   models?: StoredModels
@@ -101,7 +104,11 @@ export async function persistImages(tab: Tab): Promise<void> {
   })
   useLab.subscribe(({ run, room }, previous) => {
     const wasTraining = previous.run?.config.dataset === 'own' && isActive(previous.run)
-    if (wasTraining && !isActive(run)) save()
+    if (wasTraining && !isActive(run)) {
+      const weights = useTaughtModels.getState().models?.together.weights
+      noteTrainedModel(weights, listOwnImageBytes())
+      save()
+    }
     if (room.classes === previous.room.classes) return
     // A class that the room has had is gone if the room removes it.
     opened &&= { ...opened, classes: listMissingClasses(opened, previous.room) }
@@ -120,6 +127,7 @@ function collectImages(opened: StoredImages | undefined): StoredImages | null {
     row: embeddingByImage.get(bytes),
     owner: ownerByImage.get(bytes),
     isTest: givenTestImages.has(bytes),
+    uses: usesByImage.get(bytes),
   }))
   const models = shownModels ? serializeTaughtModels(shownModels) : opened?.models
   // Only the host has to bring back classes that have no images yet.
@@ -156,10 +164,11 @@ const isFromRoom = (stored: StoredImages, { name, isHome }: ShownRoom) =>
 
 /** Returns the images, after noting what else is known of each. */
 function restoreDetails({ pictures }: StoredImages) {
-  for (const { bytes, row: embedding, owner, isTest } of pictures) {
+  for (const { bytes, row: embedding, owner, isTest, uses } of pictures) {
     if (embedding) embeddingByImage.set(bytes, embedding)
     if (owner) ownerByImage.set(bytes, owner)
     if (isTest) givenTestImages.add(bytes)
+    if (uses) usesByImage.set(bytes, uses)
   }
   return pictures
 }

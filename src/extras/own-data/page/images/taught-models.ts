@@ -7,6 +7,8 @@ import { fetchBackbone, readSafetensors, writeSafetensors } from '../../../../cl
 import { getModelModality, type TrainedModel } from '../../../../engine/index.ts'
 import { classify } from '../../inference/classify.ts'
 import { embedImage, getDatasetsUrl } from './embeddings.ts'
+import { hasUsedImages } from './learned-images.ts'
+import { listOwnImageBytes } from './own-images.ts'
 
 /** The models of one run. These keys are stored in the browser. */
 export interface TaughtModels {
@@ -30,7 +32,12 @@ interface TaughtModelsState {
    */
   aloneProgress: number | null
   /** a model from a file, from which the next training continues */
-  openedModel: { name: string; trained: TrainedModel } | null
+  openedModel: {
+    name: string
+    trained: TrainedModel
+    /** whether this tab knows from which of its images the model has learned */
+    hasKnownSplit: boolean
+  } | null
 }
 
 export const useTaughtModels = create<TaughtModelsState>()(() => ({
@@ -45,7 +52,11 @@ export const useTaughtModels = create<TaughtModelsState>()(() => ({
 export const openTaughtModel = (trainedModel: TrainedModel, name: string): void =>
   useTaughtModels.setState({
     models: { together: trainedModel, own: null, alone: null },
-    openedModel: { name, trained: trainedModel },
+    openedModel: {
+      name,
+      trained: trainedModel,
+      hasKnownSplit: hasUsedImages(trainedModel.weights, listOwnImageBytes()),
+    },
   })
 
 export const forgetOpenedModel = (): void => useTaughtModels.setState({ openedModel: null })

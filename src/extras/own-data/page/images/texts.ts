@@ -209,6 +209,8 @@ export const teachTexts = {
   notAnImageModel: (model: string) =>
     `has the model ${model}, which learns text; to write with it, open it on the dashboard, in the view Writing`,
   continuesFrom: (file: string) => `Training will continue from ${file}.`,
+  unknownSplit:
+    'It was trained elsewhere. If it has learned from copies of your pictures, its test results will be too good.',
   startFromScratch: 'Start from scratch',
   page: 'Web page',
   pageHint:
