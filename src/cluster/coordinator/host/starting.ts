@@ -6,6 +6,7 @@
 import {
   ConfigError,
   type DataChoice,
+  findUserData,
   getModality,
   parseRunConfig,
   type RunConfig,
@@ -27,7 +28,7 @@ export type RunOrigin =
 export interface StartRequest {
   runId: string
   /** Not validated yet. Its `workers` is replaced by the number of tabs that begin the run. */
-  settings: DataChoice
+  settings: DataChoice & { workers?: unknown }
   origin: RunOrigin
   requesterId: PeerId
   /** The order of the tabs, and which of them sit out. */
@@ -64,6 +65,12 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
     if (error instanceof ConfigError) return { refusal: error.message }
     throw error
   }
+  // More tabs may have data by now than the requester has planned for, and each needs a batch.
+  if (origin.type === 'seed' && findUserData(config) && workers.length > Number(settings.workers))
+    config = {
+      ...config,
+      trainImages: Math.max(config.trainImages, config.workers * config.batchSize),
+    }
   const status: RunStatus = {
     run: runId,
     config,

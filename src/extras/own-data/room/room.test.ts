@@ -47,3 +47,14 @@ it('a run with own texts needs a tab that has enough, and the others watch', asy
   await world.settle()
   expect(a.state.workers.map(({ id }) => id)).toEqual([b.id, c.id])
 })
+
+it('gives a batch to a tab whose pictures have come after the run was planned', async () => {
+  const [a, ...others] = await world.join(3)
+  for (const { coordinator } of [a, ...others])
+    coordinator.updateAbout({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
+  await world.settle()
+  const own = { ...config, dataset: 'own' as const, classNames: ['Cat', 'Dog'], batchSize: 16 }
+  await a.coordinator.start({ ...own, workers: 2, trainImages: 32 })
+  await world.settle()
+  expect(a.state.config).toMatchObject({ workers: 3, trainImages: 48 })
+})
