@@ -29,11 +29,7 @@ it.each([
     lesson(`"seed":${nested(40_000)}`),
     /at most 4000 characters/,
   ],
-  [
-    'a title that is nested very deeply',
-    `{"title":${nested(40_000)}}`,
-    /got \[\[\[/,
-  ],
+  ['a title that is nested very deeply', `{"title":${nested(40_000)}}`, /got \[\[\[/],
   [
     'thousands of unknown fields in all configurations',
     lesson(Array.from({ length: 3_000 }, (_, i) => `"k${i}":1`).join()),
