@@ -50,7 +50,7 @@ const trials = {
       lab.file('tiny.yaml'),
       'base: { workers: 2, steps: 2, trainImages: 80, testImages: 20 }\naxes: { seed: [1, 2] }\n',
     )
-    lab.says(/^\| 2 /m, 'sweep', 'tiny.yaml', '--out', 'sweeps/tiny')
+    lab.says(/\| 2 of 2 /m, 'sweep', 'tiny.yaml', '--out', 'sweeps/tiny')
   },
   record(lab) {
     lab.writes(

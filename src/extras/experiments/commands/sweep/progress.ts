@@ -52,7 +52,7 @@ export class SweepProgress {
       .flatMap((run) => getScore(run) ?? [])
       .map((score) => 100 * score)
     this.print(
-      `${formatRowSettings(row.settings)}: ${formatSpread(percentages)} % over ${row.finished} runs`,
+      `${formatRowSettings(row.settings) || 'all seeds'}: ${formatSpread(percentages)} % over ${row.finished} runs`,
     )
   }
 
