@@ -6,7 +6,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { formatLeaderboard } from '../../src/extras/experiments/commands/records.ts'
-import { gmcCurves, gmcTable } from './headlines/gmc-table.mts'
+import { gmcCurves, gmcTable, gossipTable } from './headlines/gmc-table.mts'
 import { algorithmTable, bytesFigure } from './headlines/main-models.mts'
 import {
   gmcExperiments,
@@ -68,6 +68,7 @@ export const resultFiles = (): Record<string, string> => ({
     tabulateDifferences(gmcExperiments),
     tabulateGmcMethods(),
     gmcTable(),
+    gossipTable(),
   ]),
   'src/app/papers/findings.json': formatFindings(),
   'docs/figures/speedup.svg': drawSpeedups(),

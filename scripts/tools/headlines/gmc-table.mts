@@ -1,4 +1,4 @@
-/* The manual's table and curves of GMC against DGC. headlines.mts writes them. */
+/* The manual's tables and curves in the setting of GMC's Table 2. headlines.mts writes them. */
 
 import {
   computeEffectiveClasses,
@@ -6,12 +6,15 @@ import {
   drawPartition,
   type RunConfig,
 } from '../../../src/engine/index.ts'
+import { publishedEntries } from '../../../src/extras/experiments/commands/paper/claims/gmc-table-2.ts'
 import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import {
   buildMethodFigure,
   listSweepMethods,
 } from '../../../src/extras/experiments/figures/methods.ts'
+import { matchesRow } from '../../../src/extras/experiments/sweep/rows.ts'
+import { countRunUpload } from '../../../src/extras/experiments/table/columns.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { storedSweep } from './main-models.mts'
 
@@ -27,10 +30,11 @@ const percentAsPublished = (fraction?: number | null) =>
 
 /** The stored summaries lack the effective classes, which follow from the seed. */
 function classesOf(config: RunConfig): string {
+  const classCount = config.dataset === 'cifar100' ? 100 : 10
   const { counts } = drawPartition({
     ...config,
     scheme: 'dirichlet',
-    classCounts: new Array(10).fill(5_000),
+    classCounts: new Array(classCount).fill(50_000 / classCount),
   })
   return computeMean(counts.map(computeEffectiveClasses)).toFixed(1)
 }
@@ -55,6 +59,27 @@ export function gmcTable(): string {
     'RCC',
     'unicast RCC',
   ]
+  return formatMarkdownTable(header, rows, { isAligned: false })
+}
+
+/** A line for each run of `lab paper gmc-table-2`, beside the paper's entry. */
+export function gossipTable(): string {
+  const methods = listSweepMethods(storedSweep('gmc-table-2-night'))
+  const rows = publishedEntries.flatMap(({ title, row, percent, gigabytes }) => {
+    const method = methods.find(({ row: { settings } }) => matchesRow(settings, row))
+    if (!method?.config) throw new Error(`${title} has no stored run`)
+    const { config, runs } = method
+    return runs.map((run) => [
+      title,
+      `${percent} %, ${gigabytes.toFixed(2)} GB`,
+      String(run.settings.seed),
+      classesOf({ ...config, seed: Number(run.settings.seed) }),
+      percentAsPublished(run.accuracy?.averaged),
+      `${((2 * Number(countRunUpload(run, method))) / 1e9).toFixed(2)} GB`,
+      (run.seconds / 60).toFixed(0),
+    ])
+  })
+  const header = ['entry', 'the paper', 'seed', 'classes', 'accuracy', 'traffic', 'CPU minutes']
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 

@@ -175,7 +175,10 @@ const localColumn: Column = {
 function createDifferenceColumn(methods: readonly SweepMethod[]): Column {
   const getMean = ({ row }: SweepMethod) =>
     (row.r2 ?? row.accuracy)?.mean ?? Number.NEGATIVE_INFINITY
-  const getCondition = nameCondition(methods)
+  const nameVariedCondition = nameCondition(methods)
+  // A row's name may stand for another data set, whose accuracies cannot be compared.
+  const getCondition = (method: SweepMethod) =>
+    `${method.config?.dataset} ${nameVariedCondition(method)}`
   const bestByCondition = new Map(
     methods
       .filter(({ row }) => !row.settings.control)

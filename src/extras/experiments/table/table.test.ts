@@ -138,3 +138,10 @@ it('keeps a setting that only a later row has before the columns that compare th
     'method',
   ])
 })
+
+it('gives no difference between named rows with different data sets', () => {
+  const [first, second] = listMethods().filter(({ row }) => row.settings.alpha === 1)
+  expect(formatFullTable([first, second])).toContain('-10.0 [')
+  const other = { ...second, config: { ...second.config, dataset: 'cifar100' } }
+  expect(formatFullTable([first, other])).not.toContain('-10.0 [')
+})

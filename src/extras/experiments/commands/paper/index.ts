@@ -2,6 +2,7 @@ import type { Claim } from './claim.ts'
 import { fedavgCifar10, femnist, mnistLogistic, pflCifar10 } from './claims/cross-device.ts'
 import { gmcBlocks } from './claims/gmc-blocks.ts'
 import { gmcResnet20 } from './claims/gmc-resnet20.ts'
+import { gmcTable2 } from './claims/gmc-table-2.ts'
 import { gmcTables } from './claims/gmc-tables.ts'
 import { gmcVariants } from './claims/gmc-variants.ts'
 import { gossipUnderSkew } from './claims/gossip-under-skew.ts'
@@ -15,6 +16,7 @@ import { ump } from './claims/ump.ts'
 export const claims: readonly Claim[] = [
   gmcTables,
   gmcResnet20,
+  gmcTable2,
   gmcBlocks,
   gmcVariants,
   prSgd,

@@ -1,0 +1,55 @@
+/*
+ * The setting of Table 2 in the GMC paper, eight workers at alpha 0.1, trained in the lab's own way:
+ * by gossip, and in a tenth of the paper's epochs. docs/results/sweeps/eight-workers.yaml has the
+ * held-out trials behind these settings.
+ */
+
+import type { Claim } from '../claim.ts'
+
+/**
+ * The paper's best entries. `gigabytes` is a worker's upload plus download: the published RCC times
+ * 2 × 4 bytes × the parameters of our model × 78,125 steps.
+ */
+export const publishedEntries = [
+  { title: 'CIFAR-10, ResNet20', row: { dataset: 'cifar10' }, percent: 86.51, gigabytes: 1.09 },
+  { title: 'CIFAR-100, ResNet20', row: { dataset: 'cifar100' }, percent: 58.59, gigabytes: 1.1 },
+]
+
+export const gmcTable2: Claim = {
+  name: 'gmc-table-2',
+  paper: 'GMC, Table 2, by gossip',
+  statement: 'Eight workers at Dirichlet 0.1 train for 20 epochs, with GT-Muon and three neighbors',
+  sweeps: {
+    night: [
+      {
+        base: {
+          recipe: 'cifar10-resnet20',
+          backend: 'int16',
+          workers: 8,
+          epochs: 20,
+          batchSize: 86,
+          compressor: 'low-rank',
+          learningRate: 0.016,
+          'algorithm.beta': 0.8,
+          freezeBatchNorm: 0.5,
+          testImages: 10_000,
+          evaluateEvery: 0,
+          ownModelTests: 50,
+        },
+        axes: { dataset: ['cifar10', 'cifar100'] },
+      },
+    ],
+  },
+  // Seed 1 has an unusually mild skew on CIFAR-10, so it does not come first.
+  seeds: { night: [2, 1, 3] },
+  comparisons: [],
+  benchmark: {
+    rows: publishedEntries.map(({ title, row, percent, gigabytes }) => ({
+      title,
+      row,
+      accuracy: `${percent} % with ${gigabytes.toFixed(2)} GB`,
+    })),
+    differences:
+      'The paper trains for 200 epochs through a parameter server, and its ResNet20 has GroupNorm. Ours has BatchNorm, a whitening layer and label smoothing, so this compares whole recipes, and not algorithms. The published traffic is a worker’s upload plus download, which here is twice the upload.',
+  },
+}
