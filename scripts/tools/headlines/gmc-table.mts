@@ -79,7 +79,15 @@ export function gossipTable(): string {
       (run.seconds / 60).toFixed(0),
     ])
   })
-  const header = ['entry', 'the paper', 'seed', 'classes', 'accuracy', 'traffic', 'CPU minutes']
+  const header = [
+    'entry',
+    'the paper',
+    'seed',
+    'effective classes',
+    'accuracy',
+    'traffic',
+    'CPU minutes',
+  ]
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 

@@ -27,6 +27,7 @@ export const gmcTable2: Claim = {
           backend: 'int16',
           workers: 8,
           epochs: 20,
+          // This gives the 1,440 steps of the best trial, which had fewer training images.
           batchSize: 86,
           compressor: 'low-rank',
           learningRate: 0.016,
