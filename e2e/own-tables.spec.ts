@@ -43,7 +43,6 @@ function inGerman([header, ...rows]: string[][]): Buffer {
     lines
       .map((cells) => `${[...cells, ...new Array(width - cells.length).fill('')].join(';')}\r\n`)
       .join(''),
-    'latin1',
   )
 }
 

@@ -57,17 +57,14 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   const folder = testInfo.outputPath('diary')
   await mkdir(`${folder}/old`, { recursive: true })
   await writeFile(`${folder}/last-page.txt`, 'And the last page of the diary.')
-  await writeFile(
-    `${folder}/old/letter.txt`,
-    'Liebe Gr\xfc\xdfe aus K\xf6ln, sch\xf6ne \xc4pfel f\xfcr dich.',
-    'latin1',
-  )
+  await writeFile(`${folder}/old/letter.txt`, 'Liebe Grüße aus Köln, schöne Äpfel für dich.')
+  await writeFile(`${folder}/old/card.txt`, 'Grüße aus Bonn', 'latin1')
   await writeFile(`${folder}/beach.jpg`, Uint8Array.of(0xff, 0xd8, 0xff, 0xe0, 0, 16))
   await dropFolder(ada.page, folder)
   await expect(card(ada).getByText('diary/last-page.txt')).toBeVisible()
   await expect(card(ada).getByText('diary/old/letter.txt')).toBeVisible()
   await expect(ada.page.getByRole('alert')).toHaveText(
-    /Left out diary\/beach\.jpg, which is neither \.txt nor \.md\. Read diary\/old\/letter\.txt as windows-1252/,
+    /Left out diary\/old\/card\.txt, which is not in UTF-8\..* Left out diary\/beach\.jpg, which is neither \.txt nor \.md\./,
   )
 
   // The other tab is asked to add some, too.

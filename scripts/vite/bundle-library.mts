@@ -17,7 +17,7 @@ const replaced: [RegExp, string][] = [
     ),
   ],
   [
-    /^(chardet|saxen|csv-parse\/|@zip\.js\/)|\/tables\/examples\/|\/read\/(csv|workbook)\.ts$/,
+    /^(saxen|csv-parse\/|@zip\.js\/)|\/tables\/examples\/|\/read\/(csv|workbook)\.ts$/,
     throwing('the library reads no files'),
   ],
   [

@@ -48,7 +48,8 @@ export const workerPackages = [
   'pure-rand/distribution/uniformFloat64',
   'pure-rand/distribution/uniformInt',
   'pure-rand/generator/xoroshiro128plus',
-  'chardet',
+  '@exodus/bytes/encoding-browser.js',
   'csv-parse/browser/esm/sync',
   'saxen',
+  'strip-json-comments',
 ]

@@ -455,14 +455,14 @@ export {
   splitNames,
   toComparableName,
 } from './text/class-names.ts'
+export { parseJsonText, toStrictJson } from './text/json-text.ts'
 export { describeAllowedNames, didYouMean } from './text/near-names.ts'
 export {
+  createTextDecoder,
   createTextStream,
-  decodeAs,
   decodeText,
-  parseJsonText,
+  SAVE_AS_UTF8,
   TextError,
-  toStrictJson,
 } from './text/text-bytes.ts'
 export {
   describeAllowedNumbers,

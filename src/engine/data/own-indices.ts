@@ -13,7 +13,8 @@
 
 import { quoteValue } from '../base/errors.ts'
 import { memoizeByText } from '../base/memoize.ts'
-import { parseJsonText, TextError } from '../text/text-bytes.ts'
+import { parseJsonText } from '../text/json-text.ts'
+import { TextError } from '../text/text-bytes.ts'
 
 /** The limit for an index. No data set or folder has this many examples. */
 const MAX_EXAMPLES = 1_000_000

@@ -2,8 +2,8 @@
 
 /* Tables as people have them: what is read, and what is said about it. */
 
-import { strToU8, unzipSync, zipSync } from 'fflate'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { unzipSync, zipSync } from 'fflate'
+import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../../engine/index.ts'
 import { createTableSource } from '../pipeline/table-source.ts'
 import { auditNewRows } from './audit.ts'
@@ -12,8 +12,6 @@ import { buildCellOptionsForLayout } from './read/cell-options.ts'
 import { type ReadOptions, readTable } from './read/index.ts'
 import { buildHeaderRow, buildTestWorkbook } from './read/workbook.fixture.ts'
 import { type Table, UNTICKED } from './table.ts'
-
-afterEach(() => vi.unstubAllGlobals())
 
 const read = (content: string | Uint8Array, options?: ReadOptions) =>
   readTable(new Blob([content.slice()]), 'file', options)
@@ -151,16 +149,6 @@ describe('files', () => {
     expect([table.columns.map(({ name }) => name), cellsOf(table)]).toEqual([
       ['body weight', 'ill'],
       [80, Number.NaN, 70],
-    ])
-  })
-
-  it('prefers the code page of the user’s language, but not for western words', async () => {
-    vi.stubGlobal('navigator', { language: 'ru-RU' })
-    const named = async (...name: number[]) =>
-      (await read(Uint8Array.of(...name, ...strToU8(',b\n1,2\n5,4')))).columns[0].name
-    expect([await named(0xe2, 0xe5, 0xf1), await named(0x48, 0xf6, 0x68, 0x65)]).toEqual([
-      'вес',
-      'Höhe',
     ])
   })
 })

@@ -1,51 +1,25 @@
 import { expect, it } from 'vitest'
-import { decodeAs } from '../../../engine/index.ts'
-import { describeGuessedEncodings, describeLeftOutTexts, openTextFile } from './text-files.ts'
-
-/** A file in an encoding that has a byte for each character. */
-function fileIn(encoding: string, text: string): Blob {
-  const characters = Array.from({ length: 256 }, (_, byte) => {
-    try {
-      return decodeAs(encoding, Uint8Array.of(byte))
-    } catch {
-      return null
-    }
-  })
-  return new Blob([Uint8Array.from(text, (character) => characters.indexOf(character))])
-}
+import { describeLeftOutTexts, openTextFile } from './text-files.ts'
 
 async function read(file: Blob): Promise<string> {
   const opened = await openTextFile(file)
   if (typeof opened === 'string') return opened
-  let text = opened.guessedEncoding === null ? '' : `${opened.guessedEncoding}: `
+  let text = ''
   for await (const piece of opened.readChunks()) text += piece
   return text
 }
 
-const letters = {
-  'windows-1252': 'Liebe Grüße aus Köln – „bis bald“. Für 5 € gibt’s hier schöne Äpfel.\n',
-  'windows-1250':
-    'Litwo! Ojczyzno moja! ty jesteś jak zdrowie. Ile cię trzeba cenić, ten tylko się dowie, kto cię stracił.\n',
-  'windows-1251':
-    'Все счастливые семьи похожи друг на друга, каждая несчастливая семья несчастлива по-своему.\n',
-  'windows-1255':
-    'היה היה פעם איש זקן שהיו לו שלושה בנים. הם גרו בבית קטן ליד הים ודגו דגים בכל יום.\n',
-}
-
-it.each(Object.entries(letters))(
-  'detects the legacy encoding %s, also among much English',
-  async (encoding, letter) => {
-    expect(await read(fileIn(encoding, letter))).toBe(`${encoding}: ${letter}`)
-    const long = `${'Anna wrote on this day that the garden has tulips.\n'.repeat(2_000)}${letter}`
-    expect(await read(fileIn(encoding, long))).toBe(`${encoding}: ${long}`)
-  },
-)
+it('refuses another encoding, also behind much English, and UTF-16 without its mark', async () => {
+  const english = 'Anna wrote on this day that the garden has tulips.\n'.repeat(2_000)
+  expect(await read(new Blob([english, Buffer.from('Grüße\n', 'latin1')]))).toBe('encoding')
+  expect(await read(new Blob([Buffer.from(english, 'utf16le')]))).toBe('encoding')
+})
 
 it('reads Unicode, and leaves out white space around the text', async () => {
   expect(await read(new Blob([' \n', 'a  \r\nb', ' '.repeat(100_000), 'c\n\n']))).toBe(
     `a  \nb${' '.repeat(100_000)}c\n`,
   )
-  expect(await read(new Blob([Buffer.from('Борис пишет каждый день', 'utf16le')]))).toBe(
+  expect(await read(new Blob([Buffer.from('\ufeffБорис пишет каждый день', 'utf16le')]))).toBe(
     'Борис пишет каждый день\n',
   )
 })
@@ -72,11 +46,8 @@ it('returns the reason why a file is unusable', async () => {
   }
   expect(describeLeftOutTexts(leftOut)).toEqual([
     'Left out rich.txt, page.txt, unicode-page.txt, paper.txt, word.txt and 1 more, which have formatting. Save them as plain text (.txt)',
-    'Left out chinese.txt, dos.txt, whose encodings are unclear. Save them again with the encoding UTF-8',
+    'Left out chinese.txt, dos.txt, which are not in UTF-8. Save them again with the encoding UTF-8',
     'Left out photo.txt, damaged.txt, which are not text files',
     'Left out blank.txt, which is empty',
-  ])
-  expect(describeGuessedEncodings([{ file: 'oma.txt', encoding: 'windows-1252' }])).toEqual([
-    'Read oma.txt as windows-1252, which is a guess. If letters are wrong, save it again with the encoding UTF-8',
   ])
 })

@@ -1,19 +1,10 @@
 /*
- * Reads the user's text files, for both the command line and the page. The encoding is detected
- * from the content, and so is whether a file is plain text at all: a document from a word processor
- * would teach a model the names of its fonts. Unusable files are left out, with advice for the
- * user.
+ * Reads the user's text files, for both the command line and the page. The content shows whether a
+ * file is plain text at all: a document from a word processor would teach a model the names of its
+ * fonts. Unusable files are left out, with advice for the user.
  */
 
-import { concatBytes } from '@noble/hashes/utils.js'
-import {
-  createTextStream,
-  decodeAs,
-  formatNameList,
-  TextError,
-  truncateText,
-} from '../../../engine/index.ts'
-import { guessLegacyEncoding } from './older-encodings.ts'
+import { createTextStream, formatNameList, TextError, truncateText } from '../../../engine/index.ts'
 
 /**
  * Why a file is left out. 'other name' is an unsupported extension, and 'there already' a
@@ -31,8 +22,6 @@ export interface LeftOutText {
 export interface OpenedText {
   /** Streams the text in chunks, trimmed at both ends, with a line feed after each line. */
   readChunks(): AsyncGenerator<string, void, void>
-  /** the legacy encoding that was guessed; null for Unicode */
-  guessedEncoding: string | null
 }
 
 /** The files of a folder that count as texts. */
@@ -63,7 +52,7 @@ export async function detectFileFormat(file: Blob): Promise<'ZIP' | 'formatted' 
 
 /**
  * Opens a text file of any length, or returns why it is unusable. The whole file is read once
- * first, to find its encoding.
+ * first, to check its encoding.
  * @param path given for a file in a folder, where only .txt and .md files count. Without it, any
  * name is accepted
  */
@@ -83,38 +72,25 @@ async function openPlainText(file: Blob): Promise<OpenedText | TextRejection> {
   try {
     let isEmpty = true
     for await (const chunk of streamTrimmedText(file)) {
-      if (chunk.includes('\0')) return 'no text'
+      if (chunk.includes('\0')) return lacksByteOrderMark(chunk) ? 'encoding' : 'no text'
       isEmpty = false
     }
-    return isEmpty ? 'empty' : { guessedEncoding: null, readChunks: () => streamTrimmedText(file) }
+    return isEmpty ? 'empty' : { readChunks: () => streamTrimmedText(file) }
   } catch (error) {
-    // A TextError means that the file is not Unicode, so its encoding is guessed below.
     if (!(error instanceof TextError)) throw error
+    // Images and other binary files are full of NULs.
+    return (await readFileStart(file)).includes(0) ? 'no text' : 'encoding'
   }
-  const lines = await readNonAsciiLines(file)
-  // Images and other binary files are full of NULs.
-  if (lines.includes(0) || (await readFileStart(file)).includes(0)) return 'no text'
-  const encoding = await guessLinesEncoding(lines)
-  return encoding === null
-    ? 'encoding'
-    : { guessedEncoding: encoding, readChunks: () => streamTrimmedText(file, encoding) }
 }
 
-const guessLinesEncoding = (lines: Uint8Array, language?: string) =>
-  guessLegacyEncoding(lines, (encoding) => decodeAs(encoding, lines), language)
+/** Whether text that was read as UTF-8 looks like UTF-16, which has a NUL behind each line end. */
+export const lacksByteOrderMark = (text: string): boolean => /\n\0[^\0]/.test(text)
 
-/** Guesses the encoding of a file that is not in Unicode. Null if it is unclear. */
-export const guessFileEncoding = async (file: Blob, language?: string): Promise<string | null> =>
-  guessLinesEncoding(await readNonAsciiLines(file), language)
-
-async function* streamTrimmedText(
-  file: Blob,
-  encoding?: string,
-): AsyncGenerator<string, void, void> {
+async function* streamTrimmedText(file: Blob): AsyncGenerator<string, void, void> {
   // White space is held back until more text follows, so that the end is trimmed.
   let pendingWhitespace = ''
   let hasText = false
-  for await (const chunk of iterateStream(file.stream().pipeThrough(createTextStream(encoding)))) {
+  for await (const chunk of iterateStream(file.stream().pipeThrough(createTextStream()))) {
     const text = hasText ? chunk : chunk.trimStart()
     const end = text.trimEnd().length
     if (end > 0) {
@@ -140,38 +116,6 @@ export async function* iterateStream<Chunk>(
   }
 }
 
-const LINE_FEED = 10
-/** The encoding is guessed from at most this many bytes. */
-const MAX_SAMPLE_BYTES = 65_536
-
-/** Returns the first lines of a file that are not pure ASCII. */
-async function readNonAsciiLines(file: Blob): Promise<Uint8Array> {
-  const lines: Uint8Array[] = []
-  let byteCount = 0
-  let buffer = new Uint8Array()
-  const addLine = (line: Uint8Array) => {
-    if (line.every((byte) => byte < 128)) return
-    lines.push(line)
-    byteCount += line.length
-  }
-  for await (const chunk of iterateStream(file.stream())) {
-    buffer = concatBytes(buffer, chunk)
-    let start = 0
-    for (
-      let end = buffer.indexOf(LINE_FEED);
-      end >= 0 && byteCount < MAX_SAMPLE_BYTES;
-      end = buffer.indexOf(LINE_FEED, start)
-    ) {
-      addLine(buffer.subarray(start, end + 1))
-      start = end + 1
-    }
-    buffer = buffer.slice(start)
-    if (byteCount + buffer.length >= MAX_SAMPLE_BYTES) break
-  }
-  addLine(buffer)
-  return concatBytes(...lines).subarray(0, MAX_SAMPLE_BYTES)
-}
-
 /** The clause for each reason, in the singular and in the plural. */
 const REJECTION_CLAUSES = {
   formatted: [
@@ -179,8 +123,8 @@ const REJECTION_CLAUSES = {
     'which have formatting. Save them as plain text (.txt)',
   ],
   encoding: [
-    'whose encoding is unclear. Save it again with the encoding UTF-8',
-    'whose encodings are unclear. Save them again with the encoding UTF-8',
+    'which is not in UTF-8. Save it again with the encoding UTF-8',
+    'which are not in UTF-8. Save them again with the encoding UTF-8',
   ],
   'no text': ['which is not a text file', 'which are not text files'],
   empty: ['which is empty', 'which are empty'],
@@ -201,20 +145,5 @@ export function describeLeftOutTexts(leftOut: readonly LeftOutText[]): string[] 
     return files.length === 0
       ? []
       : [`Left out ${formatNameList(files)}, ${files.length === 1 ? singular : plural}`]
-  })
-}
-
-/**
- * Returns a sentence without its period for each encoding that was guessed, with the names of its
- * files.
- */
-export function describeGuessedEncodings(
-  guesses: readonly { file: string; encoding: string }[],
-): string[] {
-  return [...new Set(guesses.map(({ encoding }) => encoding))].map((encoding) => {
-    const files = guesses
-      .filter((guess) => guess.encoding === encoding)
-      .map(({ file }) => truncateText(file))
-    return `Read ${formatNameList(files)} as ${encoding}, which is a guess. If letters are wrong, save ${files.length === 1 ? 'it' : 'them'} again with the encoding UTF-8`
   })
 }

@@ -12,7 +12,6 @@ import {
 } from '../../../../engine/index.ts'
 import { isSystemFile } from '../../images/image-folder.ts'
 import {
-  describeGuessedEncodings,
   describeLeftOutTexts,
   detectFileFormat,
   hasTextExtension,
@@ -85,7 +84,6 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
   }
   const progress = totalBytes > MIN_BYTES_FOR_PROGRESS ? createProgressLine('texts') : null
   const leftOut: LeftOutText[] = []
-  const guessedEncodings: { file: string; encoding: string }[] = []
   // An author's `write` takes the next chunk of text, and returns the passages that it completes.
   const authors = new Map<string, Author & { write: ReturnType<typeof createPassageSplitter> }>()
   /** Everyone who has a text or a document, even an unusable one. */
@@ -99,8 +97,6 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
     if (text !== 'other name') allAuthorNames.add(name)
     if (typeof text === 'string') leftOut.push({ file, reason: text })
     else {
-      if (text.guessedEncoding !== null)
-        guessedEncodings.push({ file, encoding: text.guessedEncoding })
       const author = authors.get(name) ?? {
         name,
         passages: [],
@@ -125,7 +121,6 @@ export async function readAuthors(location: string): Promise<AuthorListing> {
     .map(truncateText)
   const notes = [
     ...describeLeftOutTexts(leftOut),
-    ...describeGuessedEncodings(guessedEncodings),
     ...(tooShortAuthors.length > 0
       ? [
           `Left out ${tooShortAuthors.join(', ')}, whose texts are shorter than a passage, which is about 500 characters`,

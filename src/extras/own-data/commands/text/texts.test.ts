@@ -43,7 +43,8 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
     'short.txt': 'too short',
     'photo.jpg': Buffer.from([0xff, 0xd8, 0xff, 0xe0, 0, 16]),
     'carla.docx': Buffer.from('PK\x03\x04word/document.xml'),
-    'oma.txt': Buffer.from(long('Liebe Gr\xfc\xdfe aus K\xf6ln, bis bald. '), 'latin1'),
+    'oma.txt': long('Liebe Grüße aus Köln, bis bald. '),
+    'opa.txt': Buffer.from(long('Liebe Grüße aus Köln, bis bald. '), 'latin1'),
   })
   const { config, dealt, lines } = await read(folder, { workers: '2' })
   expect(config).toMatchObject({
@@ -64,10 +65,10 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
   expect(lines).toEqual([
     'Authors: ada, ben, eve, oma',
     'Left out carla.docx, which has formatting. Save it as plain text (.txt)',
+    'Left out opa.txt, which is not in UTF-8. Save it again with the encoding UTF-8',
     'Left out photo.jpg, which is neither .txt nor .md',
-    'Read oma.txt as windows-1252, which is a guess. If letters are wrong, save it again with the encoding UTF-8',
     'Left out short, whose texts are shorter than a passage, which is about 500 characters',
-    'So nothing is learned from carla',
+    'So nothing is learned from carla, opa',
   ])
 
   expect((await read(folder)).config.workers).toBe(4)
@@ -134,7 +135,7 @@ it('says what is wrong with a folder', async () => {
   await expect(
     read(folderOf({ 'ada.txt': Buffer.from([0xc4, 0xe3, 0xba, 0xc3]) })),
   ).rejects.toThrow(
-    /has no texts.* Left out ada\.txt, whose encoding is unclear\. Save it again with the encoding UTF-8/,
+    /has no texts.* Left out ada\.txt, which is not in UTF-8\. Save it again with the encoding UTF-8/,
   )
   await expect(read(folderOf({ 'ada.txt': long('q.', 4) }))).rejects.toThrow(
     '4 passages are too few for 1 workers, of which each needs 5.',

@@ -16,7 +16,6 @@ import {
 } from '../../../../engine/index.ts'
 import { isSystemFile } from '../../images/image-folder.ts'
 import {
-  describeGuessedEncodings,
   describeLeftOutTexts,
   detectFileFormat,
   type LeftOutText,
@@ -98,12 +97,11 @@ interface AddedText {
 
 /**
  * Adds the texts in these files, which may come from a folder. Returns sentences about what was
- * left out or guessed.
+ * left out.
  */
 export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const leftOut: LeftOutText[] = []
   const tooLongFiles: string[] = []
-  const guessedEncodings: { file: string; encoding: string }[] = []
   const newTexts: AddedText[] = []
   const readFile = async (
     name: string,
@@ -117,8 +115,6 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
       const openedText = await openTextFile(await open(), isInFolder ? name : undefined)
       if (typeof openedText === 'string') leftOut.push({ file: name, reason: openedText })
       else {
-        if (openedText.guessedEncoding !== null)
-          guessedEncodings.push({ file: name, encoding: openedText.guessedEncoding })
         let text = ''
         for await (const chunk of openedText.readChunks()) text += chunk
         newTexts.push({ name, text })
@@ -156,9 +152,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   useOwnTexts.setState({ files: keptFiles })
   return [
     ...problems,
-    ...[...describeLeftOutTexts(leftOut), ...describeGuessedEncodings(guessedEncodings)].map(
-      asSentence,
-    ),
+    ...describeLeftOutTexts(leftOut).map(asSentence),
     ...(tooLongFiles.length > 0
       ? [words.filesTooLong(formatNameList(tooLongFiles), MAX_CHARACTERS)]
       : []),

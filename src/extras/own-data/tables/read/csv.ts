@@ -1,9 +1,14 @@
 /*
- * Reads a CSV or ARFF file in chunks. Its encoding and its separator are detected from its content.
+ * Reads a CSV or ARFF file in chunks. Its separator is detected from its content.
  */
 
-import { createTextStream, TextError, truncateText } from '../../../../engine/index.ts'
-import { guessFileEncoding, iterateStream } from '../../text/text-files.ts'
+import {
+  createTextStream,
+  SAVE_AS_UTF8,
+  TextError,
+  truncateText,
+} from '../../../../engine/index.ts'
+import { iterateStream, lacksByteOrderMark } from '../../text/text-files.ts'
 import { MAX_TABLE_ROWS, type Table } from '../table.ts'
 import type { CellOptions } from './cell-options.ts'
 import { CellFormat, type FileRow, parseCell } from './cells.ts'
@@ -23,9 +28,6 @@ const MAX_ROW_LENGTH = 2 ** 21
 
 type Parse = typeof import('csv-parse/browser/esm/sync').parse
 
-/** Thrown if the bytes are not valid Unicode, so that another encoding can be tried. */
-class EncodingError extends TextError {}
-
 /** @throws TextError */
 export async function readCsv(
   file: Blob,
@@ -33,37 +35,16 @@ export async function readCsv(
   options: CellOptions,
   onProgress: (fraction: number) => void,
 ): Promise<Table> {
-  const readWithEncoding = async (encoding?: string) => {
-    const lineCount =
-      file.size > MIN_BYTES_TO_PRECOUNT ? await countLines(streamText(file, () => {}, encoding)) : 0
-    return parseTable(
-      streamText(file, onProgress, encoding),
-      name,
-      (separator) => new TableBuilder(separator, options, lineCount),
-    )
-  }
-  try {
-    return await readWithEncoding()
-  } catch (error) {
-    if (!(error instanceof EncodingError)) throw error
-  }
-  // A table has too few words to detect its encoding reliably, so the code page of the user's
-  // language is preferred. The legacy rules, which reproduce runs of older versions, ignore the
-  // language.
-  const language = options.isLegacy
-    ? undefined
-    : (globalThis.navigator?.language ?? Intl.DateTimeFormat().resolvedOptions().locale)
-  const encoding = (await guessFileEncoding(file, language)) ?? 'windows-1252'
-  const table = await readWithEncoding(encoding)
-  const note = `Read the file as ${encoding}, which is a guess. If letters are wrong, save it again as “CSV UTF-8”.`
-  return { ...table, notes: [note, ...table.notes] }
+  const lineCount =
+    file.size > MIN_BYTES_TO_PRECOUNT ? await countLines(streamText(file, () => {})) : 0
+  return parseTable(
+    streamText(file, onProgress),
+    name,
+    (separator) => new TableBuilder(separator, options, lineCount),
+  )
 }
 
-async function* streamText(
-  file: Blob,
-  onProgress: (fraction: number) => void,
-  encoding?: string,
-): AsyncGenerator<string, void, void> {
+function streamText(file: Blob, onProgress: (fraction: number) => void): AsyncIterable<string> {
   let offset = 0
   // The file is sliced by hand, because the stream of a Blob in memory may yield all of it at once.
   const bytes = new ReadableStream<Uint8Array<ArrayBuffer>>({
@@ -76,11 +57,7 @@ async function* streamText(
       offset += CHUNK_BYTES
     },
   })
-  try {
-    yield* iterateStream(bytes.pipeThrough(createTextStream(encoding)))
-  } catch (error) {
-    throw error instanceof TextError ? new EncodingError(error.message) : error
-  }
+  return iterateStream(bytes.pipeThrough(createTextStream()))
 }
 
 const [QUOTE, LINE_END, SEMICOLON, VERTICAL_BAR, ZERO] = [...'"\n;|0'].map((character) =>
@@ -160,6 +137,7 @@ async function parseTable(
       throw new TextError(
         'is no table, and no text at all. Choose a CSV file or an Excel file (.xlsx)',
       )
+    if (lacksByteOrderMark(chunk)) throw new TextError(`is not in UTF-8. ${SAVE_AS_UTF8}`)
     // Some databases pad texts with NUL characters.
     buffer += chunk.replaceAll('\0', '')
     if (buffer.length >= SAMPLE_LENGTH && chunk.includes('\n'))

@@ -49,12 +49,7 @@ export async function readTable(
   name: string,
   options: ReadOptions = {},
 ): Promise<Table> {
-  let maxFraction = 0
-  // Progress never goes back, although a file in a legacy encoding is read twice.
-  const onProgress = (fraction: number) => {
-    maxFraction = Math.max(maxFraction, fraction)
-    options.onProgress?.(maxFraction)
-  }
+  const { onProgress = () => {} } = options
   try {
     const fileStart = String.fromCharCode(
       ...new Uint8Array(await file.slice(0, 256).arrayBuffer()),

@@ -45,9 +45,17 @@ describe('a CSV file', () => {
     expect(await read(CSV)).toMatchObject({ name: 'a.csv', rows: 4, notes: [] })
   })
 
+  it('is refused in an encoding that it does not name, with the cure', async () => {
+    await expect(read(Buffer.from(GERMAN, 'latin1'))).rejects.toThrow(
+      /^a\.csv is not in UTF-8 \(line 2: .*K\ufffdln.*in Excel, as “CSV UTF-8”\.$/,
+    )
+    await expect(read(Buffer.from('a,b\n1,ł\n2,x\n', 'utf16le'))).rejects.toThrow(/^a\.csv is no/)
+    await expect(read(Buffer.from('a,b\n1,中\n2,x\n', 'utf16le'))).rejects.toThrow('not in UTF-8')
+  })
+
   it.each<[string, string | Uint8Array, RegExp?]>([
     ['commas', CSV],
-    ['German Excel', Buffer.from(GERMAN, 'latin1'), /windows-1252.*k\.A\./],
+    ['German Excel', `\ufeff${GERMAN}`, /k\.A\./],
     ['a byte-order mark and sep=', `\ufeffsep=;\r\n${GERMAN}`],
     ['UTF-16 with tabs', Buffer.from(`\ufeff${CSV.replaceAll(',', '\t')}`, 'utf16le')],
     ['tabs and quotes', CSV.replaceAll(',', '\t').replaceAll('Bonn', '"Bonn"')],
@@ -426,8 +434,9 @@ it.each<[string, () => string | Uint8Array]>([
   ['is an image', () => Uint8Array.of(0xff, 0xd8, 0xff, 0xe0)],
   [
     'is no table, and no text at all',
-    () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i),
+    () => Uint8Array.from({ length: 5_000 }, (_, i) => (i * i * 7 + i) % 128),
   ],
+  ['is not in UTF-8', () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i)],
   ['is JSON', () => '[{"a": 1}]'],
   ['is damaged', () => buildTestWorkbook({ cut: '<row><c'.concat(' r="ZZZZ1"/></row>') })],
   [

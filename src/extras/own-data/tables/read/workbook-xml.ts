@@ -2,7 +2,7 @@
  * Streams through the XML files inside an Excel workbook (.xlsx), which the format calls parts.
  */
 
-import { TextError, type ZippedFile } from '../../../../engine/index.ts'
+import { createTextDecoder, TextError, type ZippedFile } from '../../../../engine/index.ts'
 
 export const SAVE_AGAIN_ADVICE = 'Open it, and save it as CSV or as an Excel file (.xlsx)'
 
@@ -90,19 +90,13 @@ export async function readPartText(
   onText: (text: string) => void,
   onProgress?: (fraction: number) => void,
 ): Promise<void> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let decoder: ReturnType<typeof createTextDecoder> | undefined
   let readBytes = 0
   await part.readInChunks((chunk) => {
     if (chunk.length === 0) return
-    decoder ??= new TextDecoder(detectEncoding(chunk))
+    decoder ??= createTextDecoder(chunk)
     onText(decoder.decode(chunk, { stream: true }))
     readBytes += chunk.length
     onProgress?.(Math.min(1, readBytes / part.size))
   })
-}
-
-/** Recognizes UTF-16 by its byte order mark, or by the zero byte of the first character. */
-function detectEncoding([first, second]: Uint8Array): string {
-  if (first === 0xff || second === 0) return 'utf-16le'
-  return first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8'
 }
