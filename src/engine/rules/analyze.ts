@@ -79,7 +79,7 @@ export const MODEL_SLOT = 'x'
 export const beginsAsModel = (slot: string): boolean =>
   slot === MODEL_SLOT || /^x (start|before)/.test(slot)
 
-export const MAX_STEPS_PER_ROUND = 10_000
+const MAX_STEPS_PER_ROUND = 10_000
 /** As in the built-in GT-Muon. */
 const DEFAULT_MUON_BETA = 0.8
 const evaluateFactor = (factor: Factor, scalars: StepScalars) =>

@@ -5,7 +5,8 @@
  */
 
 import { type AnalyzedRule, analyzeRule } from './analyze.ts'
-import { type Program, scheduleRule } from './schedule.ts'
+import type { Program } from './program.ts'
+import { scheduleRule } from './schedule.ts'
 import { RuleError, type RuleProblem } from './syntax.ts'
 
 /** A compiled rule. */

@@ -33,14 +33,14 @@ export class RuleError extends Error {
 }
 
 const functionNames = ['mix', 'average', 'compress', 'grad'] as const
-export type FunctionName = (typeof functionNames)[number] | 'muon'
+type FunctionName = (typeof functionNames)[number] | 'muon'
 
 /**
  * The suffixes that select another value of a name: one step ago, when the round began, or the mean
  * over the steps of the round.
  */
 const momentNames = ['before', 'start', 'mean'] as const
-export type MomentName = (typeof momentNames)[number]
+type MomentName = (typeof momentNames)[number]
 
 export type Expression =
   /** `isAmbiguous` marks a number such as 1.000, which can also mean a thousand. */
@@ -67,7 +67,7 @@ export interface ParsedRule {
   round: { line: number; interval: Expression; lines: Assignment[] } | null
 }
 
-export const MAX_LINES = 40
+const MAX_LINES = 40
 export const MAX_RULE_CHARACTERS = 4_000
 
 const ROUND_HEADER_PATTERN = /^\s*every\s+(.+?)\s+steps?\s*:(.*)$/i

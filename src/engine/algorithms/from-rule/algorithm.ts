@@ -9,7 +9,7 @@ import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import { createLocalStep, createMuonConfig } from '../../optimizers/index.ts'
 import { beginsAsModel, evaluateFactor, MODEL_SLOT, type StepScalars } from '../../rules/analyze.ts'
-import type { Operation, Program, Source } from '../../rules/schedule.ts'
+import type { Operation, Program, Source } from '../../rules/program.ts'
 import type {
   Algorithm,
   AlgorithmParts,

@@ -4,7 +4,7 @@
  * checked for.
  */
 
-import type { Operation, Program, Source } from '../../rules/schedule.ts'
+import type { Operation, Program, Source } from '../../rules/program.ts'
 import type { AlgorithmDefinition } from '../types.ts'
 import { assignKinds, listExchanges } from './algorithm.ts'
 
