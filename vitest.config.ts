@@ -3,7 +3,7 @@ import { playwright } from '@vitest/browser-playwright'
 import { globSync } from 'tinyglobby'
 import { defineConfig } from 'vitest/config'
 import { workerPackages } from './scripts/vite/workers.mts'
-import { chromiumFlags, findChromium } from './setup/chromium.mjs'
+import { chromiumFlags, findChromium, gpuFlags } from './setup/chromium.mjs'
 import { canWrite } from './setup/index.mjs'
 import { placeFor } from './setup/places.mjs'
 
@@ -92,7 +92,10 @@ export default defineConfig({
             headless: true,
             screenshotFailures: false,
             provider: playwright({
-              launchOptions: { executablePath: findChromium() ?? undefined, args: chromiumFlags },
+              launchOptions: {
+                executablePath: findChromium() ?? undefined,
+                args: process.env.TABSWARM_REAL_GPU ? gpuFlags() : chromiumFlags,
+              },
             }),
             instances: [{ browser: 'chromium' }],
           },

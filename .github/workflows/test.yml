@@ -1,5 +1,5 @@
 # Runs `npm test` for every push and pull request, on Linux and on Windows.
-# All other tests run once, and a Mac trains the two main models on its real GPU.
+# All other tests run once, and a Mac trains the two main models on its virtual GPU.
 name: Test
 
 on:
@@ -56,7 +56,7 @@ jobs:
         run: cargo install naga-cli --locked --debug
       - run: npm run test:full -- --only ${{ matrix.group }}
 
-  real-gpu:
+  virtual-gpu:
     runs-on: macos-latest
     timeout-minutes: 30
     steps:
@@ -68,6 +68,10 @@ jobs:
           node-version: 26
           cache: npm
       - run: npm ci
+      # This forces the large and the small kernels, with the recipes' batch sizes.
+      - run: npx vitest run --project browser wgsl/hardware
+        env:
+          TABSWARM_REAL_GPU: 1
       # These train a small network, ResNet20 and the ViT on Metal, and compare them with the CPU.
       - run: npx playwright test main-job-webgpu --grep "on wgsl as on the CPU"
         env:

@@ -76,6 +76,21 @@ export const getElementBytes = ({ memory, type }: Binding): number =>
   bytesByType[type] / (isFloat16(memory) ? 2 : 1)
 
 /**
+ * Returns WGSL for `round_NAME`, which rounds a float32 to the 11 bits of a float16, with ties to
+ * even. WGSL lets a conversion take either neighbor, and Direct3D takes the one toward zero. Such
+ * errors would add up over the layers. After this rounding, converting a normal number is exact.
+ * The carry could turn a NaN into a number, so those stay as they are.
+ */
+export function generateRounding(name: string, type: ElementType): string {
+  const bits = type === 'f32' ? 'u32' : type.replace('f', 'u')
+  return `fn round_${name}(value: ${type}) -> ${type} {
+let bits = bitcast<${bits}>(value);
+let rounded = (bits + ${bits}(0xfffu) + ((bits >> ${bits}(13u)) & ${bits}(1u))) & ${bits}(0xffffe000u);
+return bitcast<${type}>(select(rounded, bits, (bits & ${bits}(0x7fffffffu)) > ${bits}(0x7f800000u)));
+}`
+}
+
+/**
  * Returns WGSL for the load and store functions of a buffer, as far as a kernel's body uses them.
  *
  * A loaded float16 is multiplied by `min(g.threads, 1)`, which is always 1, but not known to the
@@ -97,11 +112,15 @@ export function generateAccessors(
     : element
   const value = factor === 1 ? 'value' : `value * ${factor}`
   const gated = gate ? `select(${type}(), ${value}, ${gate} > ${type}())` : value
-  const [load, store] = [`load_${name}`, `store_${name}`]
-  return [
-    ...(body.includes(`${load}(`) ? [`fn ${load}(at: i32) -> ${type} { return ${loaded}; }`] : []),
-    ...(body.includes(`${store}(`)
-      ? [`fn ${store}(at: i32, value: ${type}) { ${element} = ${storedType}(${gated}); }`]
-      : []),
-  ]
+  const stored = isFloat16(binding.memory) ? `round_${name}(${gated})` : gated
+  const functions: string[] = []
+  if (body.includes(`load_${name}(`))
+    functions.push(`fn load_${name}(at: i32) -> ${type} { return ${loaded}; }`)
+  if (body.includes(`store_${name}(`)) {
+    if (isFloat16(binding.memory)) functions.push(generateRounding(name, type))
+    functions.push(
+      `fn store_${name}(at: i32, value: ${type}) { ${element} = ${storedType}(${stored}); }`,
+    )
+  }
+  return functions
 }
