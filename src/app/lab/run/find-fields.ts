@@ -15,33 +15,17 @@ export const isBasicField = (path: string): boolean =>
   Boolean(settingDefinitions[path.split('.')[0]].isBasic) &&
   /^\w+(\.id|\.rule|\.ratio)?$/.test(path)
 
-/** What people call a setting, where neither its label nor its flag has these words. */
-const searchSynonyms: Record<string, string> = {
-  learningRate: 'lr eta step size',
-  schedule: 'lr scheduler learning rate decay annealing',
-  weightDecay: 'wd l2 regularization',
-  batchSize: 'bs minibatch',
-  alpha: 'skew non-iid heterogeneity',
-  partition: 'split shards non-iid',
-  topology: 'graph network mixing matrix',
-  valueBits: 'quantization',
-  'compressor.id': 'compression sparsification topk top-k',
+/** Top-level settings have their synonyms in their definitions. */
+const nestedSynonyms: Record<string, string> = {
   'compressor.ratio': 'compression sparsity density',
   'algorithm.localSteps': 'tau communication period interval',
-  workers: 'nodes peers',
-  steps: 'length iterations',
-  epochs: 'length',
-  megabytes: 'length bytes traffic communication',
-  backend: 'gpu webgpu cpu device',
-  dropRate: 'packet loss',
-  augment: 'data augmentation',
-  clipNorm: 'gradient clipping',
-  float16: 'fp16 half precision',
-  'privacy.id': 'dp differential epsilon secure aggregation',
 }
 
+const findSynonyms = (path: string) =>
+  settingDefinitions[path.replace(/\.id$/, '')]?.synonyms ?? nestedSynonyms[path]
+
 const joinSearchableNames = (field: FieldSpec) =>
-  [getFieldLabel(field.path), field.path, getFieldFlag(field), searchSynonyms[field.path]].join(' ')
+  [getFieldLabel(field.path), field.path, getFieldFlag(field), findSynonyms(field.path)].join(' ')
 
 /**
  * Finds fields by their label, flag or synonyms. If none matches, searches their help texts and

@@ -10,7 +10,7 @@ import { readGraph } from '../../topology/own-graph.ts'
 import { compressionSettings } from './compression.ts'
 import { createFileContentSchema, type Setting } from './setting.ts'
 
-export const DEFAULT_ALGORITHM = 'd-sum'
+const DEFAULT_ALGORITHM = 'd-sum'
 export const MAX_WORKERS = 128
 const aggregationNames = ['all-gather', 'server', 'ring'] as const
 const linkNames = ['webrtc', 'direct'] as const
@@ -29,17 +29,21 @@ export const communicationSettings = {
     schema: algorithmSchema.prefault({ id: DEFAULT_ALGORITHM }),
     help: 'Learning algorithm',
     isBasic: true,
+    isFreeInLeaderboard: true,
   },
   ...compressionSettings,
   aggregation: {
     schema: z.enum(aggregationNames).default('all-gather'),
     help: 'How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only)',
     label: 'Global averages',
+    isFreeInLeaderboard: true,
   },
   float16: {
     schema: z.boolean().default(false),
     help: 'Send dense vectors as 16-bit values instead of 32-bit: half the bytes, slightly rounded',
     label: '16-bit values',
+    synonyms: 'fp16 half precision',
+    isFreeInLeaderboard: true,
   },
   maxStaleness: {
     schema: z.int().min(0).max(16).default(0),
@@ -50,16 +54,20 @@ export const communicationSettings = {
   links: {
     schema: z.enum(linkNames).default('webrtc'),
     help: 'How tabs exchange vectors: over WebRTC, or directly between tabs of the same browser, which is much faster',
+    isFreeInLeaderboard: true,
   },
   dropRate: {
     schema: z.number().min(0).max(0.9).default(0),
     help: 'Chance that a gossip message is lost for good; the receiver then uses its own vector instead',
     label: 'Drop rate',
+    synonyms: 'packet loss',
   },
   topology: {
     schema: z.enum([...topologyNames, 'own-graph']).default('ring'),
     help: 'Who gossips with whom; kautz mixes fast with three neighbors for any number of workers; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix',
     isBasic: true,
+    synonyms: 'graph network mixing matrix',
+    isFreeInLeaderboard: true,
   },
   graph: {
     schema: createFileContentSchema(readGraph),
@@ -81,5 +89,6 @@ export const communicationSettings = {
     help: 'Number of workers; in a room, one for each tab',
     group: 'Workers',
     isBasic: true,
+    synonyms: 'nodes peers',
   },
 } satisfies Record<string, Setting>

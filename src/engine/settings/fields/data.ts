@@ -111,6 +111,7 @@ export const dataSettings = {
   partition: {
     schema: z.enum(partitionNames).default('dirichlet'),
     help: 'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; by owner, so that all examples of one person stay together; or by your own indices. As a flag, also a JSON file with these',
+    synonyms: 'split shards non-iid',
   },
   indices: {
     schema: createFileContentSchema(parseOwnIndices),
@@ -122,6 +123,7 @@ export const dataSettings = {
     help: 'Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes. The form and the results give the effective number of classes of a shard',
     isBasic: true,
     label: 'Dirichlet α',
+    synonyms: 'skew non-iid heterogeneity',
   },
   classesPerWorker: {
     schema: z.int().min(1).max(100).default(2),

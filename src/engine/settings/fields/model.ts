@@ -55,7 +55,7 @@ export const canStartFromCifarWeights = ({
   !whitening
 
 /** Returns the options that modify a model's architecture, initialization or loss. */
-export function getModelExtras(run: {
+function getModelExtras(run: {
   whitening: boolean
   identityInit: boolean
   biasRate: number
@@ -113,21 +113,25 @@ export const modelSettings = {
     schema: z.enum(modelNames).default(DEFAULT_MODEL),
     help: 'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe. The path of an ONNX file trains your own PyTorch model',
     isBasic: true,
+    isFreeInLeaderboard: true,
   },
   layers: {
     schema: z.string().max(IMPORT_LIMITS.characters).default(DEFAULT_LAYERS),
     help: 'The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add. For an ONNX file, the lab writes its graph here',
     isBasic: true,
+    isFreeInLeaderboard: true,
   },
   whitening: {
     schema: z.boolean().default(false),
     help: 'Patch whitening: a first layer that decorrelates neighboring pixels. It is not trained: workers average the second moments of their pixels before they start, and no image is sent',
     label: 'Whiten images',
+    isFreeInLeaderboard: true,
   },
   identityInit: {
     schema: z.boolean().default(false),
     help: 'Identity (Dirac) initialization: 3x3 convolutions begin by passing on their input, instead of mixing it at random',
     label: 'Identity initialization',
+    isFreeInLeaderboard: true,
   },
   startFrom: {
     schema: z.enum(startFromValues).optional(),

@@ -34,6 +34,7 @@ export const protectionSettings = {
     schema: privacySchema.prefault({ id: 'none' }),
     help: 'Keeps others from learning about your data. With secure aggregation, only the sum of what workers send can be seen; dp is differential privacy (DP-SGD), which hides each single example',
     label: 'Protection',
+    synonyms: 'dp differential epsilon secure aggregation',
   },
   repeatableNoise: {
     schema: z.boolean().default(false),

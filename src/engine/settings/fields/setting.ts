@@ -17,6 +17,8 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   group?: (typeof settingGroupNames)[number]
   /** The name in the form. The default is made from the words of the setting's key. */
   label?: string
+  /** What people search it by, where neither its label nor its flag has these words. */
+  synonyms?: string
   /** The unit of a number, if the label does not say it. */
   unit?: string
   /** For a text setting, the values that the form offers. */
@@ -25,6 +27,11 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   isBasic?: boolean
   /** Whether the form hides it at its default, because the lab or a stored run sets it. */
   isHiddenAtDefault?: true
+  /**
+   * Whether an entry of the leaderboard may choose it. Without this, entries must have the task's
+   * value or the default, so a new setting opens no loophole.
+   */
+  isFreeInLeaderboard?: true
   /**
    * The value that turns the setting off, unless that is a default of 0, false or none. This value
    * never gets a note that it has no effect.

@@ -12,6 +12,7 @@ import {
   quoteValue,
   type RunConfig,
   type RunConfigInput,
+  settingDefinitions,
 } from '../../../engine/index.ts'
 import type { RunRecord } from './outcome.ts'
 import { reproducibleBackends } from './outcome.ts'
@@ -42,53 +43,11 @@ export const TASK = {
 /**
  * The settings that an entry may choose. Every other setting has the value of the task, or else its
  * default: Dirichlet shards of equal size, no pretrained weights, no test-time augmentation, and
- * all workers in every round. So a new setting opens no loophole before somebody adds it here.
+ * all workers in every round.
  */
-const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
-  ...(['model', 'layers', 'whitening', 'identityInit'] as const),
-  ...([
-    'algorithm',
-    'compressor',
-    'resetCompressor',
-    'aggregation',
-    'float16',
-    'topology',
-    'links',
-  ] as const),
-  ...([
-    'compressUpdates',
-    'valueBits',
-    'compressDownlink',
-    'consensusStepSize',
-    'calibrationImages',
-  ] as const),
-  ...([
-    'steps',
-    'epochs',
-    'megabytes',
-    'targetAccuracy',
-    'batchSize',
-    'learningRate',
-    'optimizer',
-    'schedule',
-    'warmupEpochs',
-    'warmupSteps',
-    'freezeBatchNorm',
-  ] as const),
-  ...([
-    'labelSmoothing',
-    'biasRate',
-    'clipNorm',
-    'weightDecay',
-    'augment',
-    'cropPadding',
-    'paddingMode',
-    'horizontalFlip',
-  ] as const),
-  ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
-  ...(['splitLocalTests', 'interimTestImages'] as const),
-  ...(['backend', 'preferInt16'] as const),
-]
+const FREE_SETTINGS = Object.keys(settingDefinitions).filter(
+  (name) => settingDefinitions[name].isFreeInLeaderboard,
+)
 
 const MAX_NEIGHBORS = 4
 /**
