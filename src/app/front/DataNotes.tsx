@@ -1,5 +1,5 @@
 /*
- * Shows on the start page how far the downloads of CIFAR-10 and the pretrained backbone are, or why
+ * Shows on the start page how far the downloads of CIFAR and the pretrained backbone are, or why
  * they are missing and what the user can do. The `job` is the run that the start page offers.
  */
 
@@ -12,34 +12,31 @@ import { useLab } from '../lab/store.ts'
 import { mainJobTexts as texts } from './texts.ts'
 import type { MainJobState } from './use-main-job.ts'
 
-const { archive } = cifarFormats.cifar10
-
 export function DataNotes({ job }: { job: MainJobState }) {
-  const cifarStatus = useLab(({ datasets }) => datasets.cifar10)
-  const { backboneStatus, canHaveCifar } = job
-  const isOnCifar = job.choice.dataset === 'cifar10'
-  const canSwitchDataset = isOnCifar ? cifarStatus?.state === 'preparing' : canHaveCifar
+  const { backboneStatus, canHaveCifar, cifarName, wantsCifar } = job
+  const cifarStatus = useLab(({ datasets }) => datasets[cifarName])
+  const { archive, title } = cifarFormats[cifarName]
   return (
     <div className="data-notes">
       {cifarStatus?.state === 'preparing' && <DownloadProgress status={cifarStatus} />}
-      {canSwitchDataset && (
+      {wantsCifar && cifarStatus?.state === 'preparing' && (
         <Button
           size="compact-sm"
           variant="default"
-          onClick={() => job.choose({ dataset: isOnCifar ? 'shapes10' : 'cifar10' })}
+          onClick={() => job.choose({ dataset: 'shapes10' })}
         >
-          {isOnCifar ? texts.withoutWaiting : texts.backToCifar}
+          {texts.withoutWaiting}
         </Button>
       )}
       {!canHaveCifar && (
         <div>
           <Group gap="4px 12px">
             {job.hasCifarFailed ? (
-              <strong role="alert">{texts.didNotArrive}</strong>
+              <strong role="alert">{texts.didNotArrive(title)}</strong>
             ) : (
-              <p>{texts.noCifar}</p>
+              <p>{texts.noCifar(title)}</p>
             )}
-            {cifarStatus?.canRequest && <RetryButton name="cifar10" />}
+            {cifarStatus?.canRequest && <RetryButton name={cifarName} />}
           </Group>
           <details className="dim">
             <summary>{texts.bringCopy}</summary>

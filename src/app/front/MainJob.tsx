@@ -1,6 +1,6 @@
 /*
  * The *main job*, at the top of the start page: it shows the open tabs and their shards, and has
- * one button that trains a CIFAR-10 model in them.
+ * one button that trains a model on CIFAR in them.
  */
 
 import { Button, Group } from '@mantine/core'
@@ -30,7 +30,8 @@ export function MainJob() {
   const isTraining = useLab(({ run }) => isActive(run) && !isRaceConfig(run.config))
   const estimate = useDurationEstimate(job.getConfig('full'), job.isAlone)
   useWarmUp(job.getConfig(choice.length), job.isAlone, typeof estimate.pace === 'object')
-  const title = texts.title(texts.models[choice.recipe], choice.dataset === 'cifar10')
+  const datasetTitle = choice.dataset === 'shapes10' ? undefined : texts.datasets[choice.dataset]
+  const title = texts.title(texts.models[choice.recipe], datasetTitle)
   return (
     <section className="main-job" aria-label={title}>
       <div className="main-job-run">
@@ -59,13 +60,22 @@ export function MainJob() {
         <DataNotes job={job} />
       </div>
       <div className="main-job-settings">
-        <h3>{texts.model}</h3>
-        <Choice
-          label={texts.model}
-          options={texts.models}
-          value={choice.recipe}
-          onChange={(recipe) => choose({ recipe })}
-        />
+        <div className="main-job-task">
+          <h3>{texts.dataset}</h3>
+          <Choice
+            label={texts.dataset}
+            options={texts.datasets}
+            value={job.wantsCifar ? job.cifarName : null}
+            onChange={(dataset) => choose({ dataset })}
+          />
+          <h3>{texts.model}</h3>
+          <Choice
+            label={texts.model}
+            options={texts.models}
+            value={choice.recipe}
+            onChange={(recipe) => choose({ recipe })}
+          />
+        </div>
         <Algorithms job={job} />
       </div>
     </section>

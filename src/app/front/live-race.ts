@@ -109,10 +109,7 @@ function startTrainingAlone(
 }
 
 /** Returns the evaluations that all workers have finished. */
-export function listRaceEvaluations(
-  metrics: MetricsStore,
-  insight?: RecordedInsight,
-): RaceEvaluation[] {
+function listRaceEvaluations(metrics: MetricsStore, insight?: RecordedInsight): RaceEvaluation[] {
   const evaluationTables = metrics.listWorkers().map(({ evaluations }) => evaluations)
   const count = Math.min(...evaluationTables.map(({ length }) => length))
   if (!Number.isFinite(count)) return []
@@ -141,7 +138,7 @@ const MS_PER_EVALUATION = 280
 
 const recordedRaces: readonly ({ alpha: number } & Race)[] = recorded
 
-export const findRecordedRace = (alpha: number): Race =>
+const findRecordedRace = (alpha: number): Race =>
   recordedRaces.find((race) => race.alpha === alpha) ?? recordedRaces[0]
 
 const reducedMotionQuery = window.matchMedia('(prefers-reduced-motion: reduce)')

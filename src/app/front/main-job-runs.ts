@@ -14,10 +14,11 @@ import measuredRuns from './measured-runs.json'
 import type { mainJobTexts } from './texts.ts'
 
 export interface MainJobChoice {
+  /** The model, by the name of its recipe for CIFAR-10. */
   recipe: keyof typeof mainJobTexts.models
   algorithm: keyof typeof mainJobTexts.algorithms
   length: RunLength
-  dataset: 'cifar10' | 'shapes10'
+  dataset: keyof typeof mainJobTexts.datasets | 'shapes10'
   /** the Dirichlet parameter of the shards */
   alpha: number
 }
@@ -27,10 +28,22 @@ export const DEFAULT_WORKERS = 4
 /** All recipes of the start page have this α, and were measured only with it. */
 export const MEASURED_ALPHA = resolveDraftConfig({ recipe: 'cifar10-resnet20' }).alpha
 
-const draftsWithoutCifar: Record<MainJobChoice['recipe'], Draft> = {
-  'cifar10-resnet20': { recipe: 'demo' },
-  'cifar10-vit': { recipe: 'cifar10-vit', dataset: 'shapes10' },
-  'cifar10-lora': { recipe: 'cifar10-lora', dataset: 'shapes10' },
+const baseDrafts: Record<MainJobChoice['dataset'], Record<MainJobChoice['recipe'], Draft>> = {
+  cifar10: {
+    'cifar10-resnet20': { recipe: 'cifar10-resnet20' },
+    'cifar10-vit': { recipe: 'cifar10-vit' },
+    'cifar10-lora': { recipe: 'cifar10-lora' },
+  },
+  cifar100: {
+    'cifar10-resnet20': { recipe: 'cifar100-resnet20' },
+    'cifar10-vit': { recipe: 'cifar100-vit' },
+    'cifar10-lora': { recipe: 'cifar10-lora', dataset: 'cifar100' },
+  },
+  shapes10: {
+    'cifar10-resnet20': { recipe: 'demo' },
+    'cifar10-vit': { recipe: 'cifar10-vit', dataset: 'shapes10' },
+    'cifar10-lora': { recipe: 'cifar10-lora', dataset: 'shapes10' },
+  },
 }
 
 export function createMainJobDraft({
@@ -40,7 +53,7 @@ export function createMainJobDraft({
   dataset,
   alpha,
 }: MainJobChoice): Draft {
-  const baseDraft: Draft = dataset === 'cifar10' ? { recipe } : draftsWithoutCifar[recipe]
+  const baseDraft = baseDrafts[dataset][recipe]
   const baseConfig = resolveDraftConfig(baseDraft)
   const draft: Draft = {
     ...baseDraft,

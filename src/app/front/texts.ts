@@ -1,6 +1,6 @@
 /*
  * The texts of the start page: its toy race between workers that learn alone and together, its main
- * job (the CIFAR-10 run), and the line about the device.
+ * job (the run on CIFAR), and the line about the device.
  */
 
 import { formatCount } from '../base/format.ts'
@@ -40,6 +40,8 @@ export const startPageTexts = {
 export const mainJobTexts = {
   models: { 'cifar10-resnet20': 'ResNet20', 'cifar10-vit': 'ViT', 'cifar10-lora': 'LoRA' },
   model: 'Model',
+  datasets: { cifar10: 'CIFAR-10', cifar100: 'CIFAR-100' },
+  dataset: 'Data set',
   algorithm: 'Algorithm',
   algorithms: {
     'gt-muon': 'Gossip with gradient tracking and Muon',
@@ -61,8 +63,7 @@ export const mainJobTexts = {
   paper: 'Paper',
   relatedPaper: 'Related paper',
   recording: 'Watch a recording',
-  title: (model: string, hasCifar: boolean) =>
-    `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,
+  title: (model: string, dataset = 'the built-in images') => `${model} on ${dataset} in your tabs`,
   lengths: { short: 'Short', full: 'Full' },
   expected: (accuracy: number, otherWorkers: number | null) =>
     `about ${formatWholePercent(accuracy)} accuracy${otherWorkers === null ? '' : ` with ${otherWorkers} workers`}`,
@@ -85,14 +86,14 @@ export const mainJobTexts = {
     'This tab is alone, so it simulates the workers. Open more tabs, and they train together over WebRTC.',
   moreTabs: (count: number) => `and ${count} more`,
   withoutWaiting: 'Use the built-in images instead',
-  backToCifar: 'Use CIFAR-10',
-  didNotArrive:
-    'CIFAR-10 did not arrive, so nothing was started. Try again, or train on the built-in images.',
+  didNotArrive: (dataset: string) =>
+    `${dataset} did not arrive, so nothing was started. Try again, or train on the built-in images.`,
   bringCopy: 'Why, and how to bring a copy',
   dropCopy: 'and drop it on this page. The Python version and an unpacked folder work too.',
   preparing: (title: string, fraction: number) =>
     `Getting ${title}: ${Math.floor(100 * fraction)} %`,
-  noCifar: 'CIFAR-10 is not available here, so the model learns drawn shapes instead.',
+  noCifar: (dataset: string) =>
+    `${dataset} is not available here, so the model learns drawn shapes instead.`,
   noBackbone: (reason: string) =>
     `LoRA needs the pretrained model, which is not available: ${reason}`,
 }

@@ -1,14 +1,14 @@
 /*
- * The state of the start page's *main job*: the CIFAR-10 run that its button would train, and the
+ * The state of the start page's *main job*: the run on CIFAR that its button would train, and the
  * wait for the data after a click. The `choice` holds the few options of that run, and a draft is
- * the resulting settings for the form. Without CIFAR-10, the built-in data set `shapes10` is used.
+ * the resulting settings for the form. Without CIFAR, the built-in data set `shapes10` is used.
  */
 
 import { useEffect, useMemo, useState } from 'react'
 import { backbone, logIgnored } from '../../engine/index.ts'
 import { type RunLength, resolveDraftConfig } from '../../library/index.ts'
 import { useActions } from '../lab/actions-context.ts'
-import { isCifarAvailable } from '../lab/lessons/edition.ts'
+import { isDatasetAvailable } from '../lab/lessons/edition.ts'
 import { showDashboardWithDraft } from '../lab/page-actions.ts'
 import { setDraftWorkers } from '../lab/run/check-run.ts'
 import { requestDataset } from '../lab/run/data-sets.ts'
@@ -43,7 +43,15 @@ export function useMainJob() {
   useEffect(followSharedChoice, [])
   const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
 
-  const isCifarObtainable = useLab(isCifarAvailable) || datasets.cifar10?.state === 'preparing'
+  const cifarName: keyof typeof texts.datasets =
+    sharedChoice.dataset === 'cifar100' ? 'cifar100' : 'cifar10'
+  const cifarState = datasets[cifarName]?.state
+  useEffect(() => {
+    if (cifarState === 'on-demand') void requestDataset(cifarName)
+  }, [cifarState, cifarName])
+  const isCifarOnItsWay = cifarState === 'preparing' || cifarState === 'on-demand'
+  const isCifarObtainable =
+    useLab((state) => isDatasetAvailable(state, cifarName)) || isCifarOnItsWay
   const choice = useMemo(
     (): MainJobChoice =>
       isCifarObtainable ? sharedChoice : { ...sharedChoice, dataset: 'shapes10' },
@@ -60,27 +68,28 @@ export function useMainJob() {
   const isAlone = tabs.length <= 1
 
   const backboneStatus = choice.recipe === 'cifar10-lora' ? datasets[backbone.folder] : undefined
-  const isDownloading = [datasets[choice.dataset], backboneStatus].some(
-    (status) => status?.state === 'preparing',
-  )
+  const isDownloading =
+    (choice.dataset === cifarName && isCifarOnItsWay) || backboneStatus?.state === 'preparing'
   // A room has a `message` if it is failing to connect, and the start does not wait for it then.
   const isConnecting = room.phase === 'connecting' && !room.message
   const backboneState = backboneStatus?.state
   useEffect(() => {
     if (request.kind !== 'waiting') return
-    if (request.dataset === 'cifar10' && !isCifarObtainable)
+    if (request.dataset === cifarName && !isCifarObtainable)
       return setRequest({ kind: 'cifar-failed' })
     if (request.dataset !== choice.dataset) return setRequest({ kind: 'none' })
     if (backboneState === 'unavailable') return setRequest({ kind: 'none' })
     if (backboneState === 'on-demand') return void requestDataset(backbone.folder)
     if (isDownloading || isConnecting) return
     setRequest({ kind: 'none' })
-    showDashboardWithDraft(drafts[choice.length], isCifarObtainable ? [] : [texts.noCifar])
+    const notes = isCifarObtainable ? [] : [texts.noCifar(texts.datasets[cifarName])]
+    showDashboardWithDraft(drafts[choice.length], notes)
     // If the run cannot start, the action has already shown the reason to the user.
     // A tab that is alone simulates the workers.
     actions.trainTogether(isAlone).catch(logIgnored('run', 'starting a run'))
   }, [
     request,
+    cifarName,
     isCifarObtainable,
     backboneState,
     isDownloading,
@@ -91,28 +100,35 @@ export function useMainJob() {
     actions,
   ])
 
-  const start = () => setRequest({ kind: 'waiting', dataset: choice.dataset })
   return {
     choice,
     getConfig: (length: RunLength) =>
       resolveDraftConfig(setDraftWorkers(drafts[length], isAlone ? null : tabs.length)),
     tabs,
     isAlone,
+    /** The CIFAR that was asked for. While it is missing, `choice` has the built-in images. */
+    cifarName,
+    wantsCifar: sharedChoice.dataset === cifarName,
     canHaveCifar: isCifarObtainable,
     backboneStatus,
     isWaitingForData: request.kind === 'waiting' && isDownloading,
     hasCifarFailed: request.kind === 'cifar-failed',
-    choose: changeSharedChoice,
-    start,
+    choose(changes: Partial<MainJobChoice>) {
+      if (changes.dataset) setRequest({ kind: 'none' })
+      changeSharedChoice(changes)
+    },
+    start: () => setRequest({ kind: 'waiting', dataset: choice.dataset }),
     /** Starts the run that the recording of this algorithm shows, with the default seed. */
     startRecorded(algorithm: MainJobChoice['algorithm']) {
+      const dataset = choice.dataset === 'shapes10' ? 'shapes10' : 'cifar10'
       changeSharedChoice({
         recipe: 'cifar10-resnet20',
         algorithm,
+        dataset,
         length: 'full',
         alpha: MEASURED_ALPHA,
       })
-      start()
+      setRequest({ kind: 'waiting', dataset })
     },
     cancel: () => setRequest({ kind: 'none' }),
   }

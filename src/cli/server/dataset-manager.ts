@@ -42,6 +42,9 @@ const descriptionByName = {
   [BACKBONE_NAME]: backbone,
 }
 
+/** These are downloaded when a page first asks for them. */
+const onDemandNames: readonly string[] = ['cifar100', speeches.name, BACKBONE_NAME]
+
 const shapes10Status: DatasetStatus = {
   title: 'Shapes-10',
   state: 'ready',
@@ -68,11 +71,8 @@ export class DatasetManager {
    * others.
    */
   mayRequest(name: string): name is PreparableName {
-    return (
-      name === 'cifar10' ||
-      name === speeches.name ||
-      (name === BACKBONE_NAME && this.offersBackbone)
-    )
+    if (name === BACKBONE_NAME) return this.offersBackbone
+    return name === 'cifar10' || onDemandNames.includes(name)
   }
 
   async listStatuses(): Promise<DatasetStatuses> {
@@ -103,7 +103,7 @@ export class DatasetManager {
     }
     const canRequest = this.mayRequest(name)
     if (pendingStatus) return { title, canRequest, ...pendingStatus }
-    if (name === speeches.name || name === BACKBONE_NAME)
+    if (onDemandNames.includes(name))
       return {
         ...missingStatus,
         canRequest,

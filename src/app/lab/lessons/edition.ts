@@ -13,15 +13,17 @@ const expectsOtherDevices = (screen: ScreenName) =>
   listExtraScreens().some(({ name, waitsForOthers }) => name === screen && waitsForOthers)
 
 /**
- * Whether every tab that may train can get CIFAR-10: either the server offers it, or all those tabs
- * are in this browser, which has its own copy.
+ * Whether every tab that may train can get the data set: either the server offers it, or all those
+ * tabs are in this browser, which has its own copy.
  */
-export function isCifarAvailable({ datasets, room, screen }: LabState): boolean {
-  if (datasets.cifar10?.state !== 'ready') return false
-  if (isDatasetServed('cifar10')) return true
+export function isDatasetAvailable({ datasets, room, screen }: LabState, name: string): boolean {
+  if (datasets[name]?.state !== 'ready') return false
+  if (isDatasetServed(name)) return true
   if (expectsOtherDevices(screen)) return false
   return room.tabs.every(({ self: isOwnTab, browser }) => isOwnTab || browser === 'this')
 }
+
+export const isCifarAvailable = (state: LabState): boolean => isDatasetAvailable(state, 'cifar10')
 
 /**
  * Switches the open lesson to its CIFAR-10 edition as soon as that data set is ready, unless the
