@@ -13,31 +13,42 @@ import type { Claim } from '../claim.ts'
 export const publishedEntries = [
   { title: 'CIFAR-10, ResNet20', row: { dataset: 'cifar10' }, percent: 86.51, gigabytes: 1.09 },
   { title: 'CIFAR-100, ResNet20', row: { dataset: 'cifar100' }, percent: 58.59, gigabytes: 1.1 },
+  { title: 'CIFAR-10, ViT', row: { recipe: 'cifar10-vit' }, percent: 73.34, gigabytes: 6.1 },
 ]
+
+const everyRun = {
+  backend: 'int16',
+  workers: 8,
+  compressor: 'low-rank',
+  'algorithm.beta': 0.8,
+  testImages: 10_000,
+  evaluateEvery: 0,
+  ownModelTests: 50,
+}
 
 export const gmcTable2: Claim = {
   name: 'gmc-table-2',
   paper: 'GMC, Table 2, by gossip',
-  statement: 'Eight workers at Dirichlet 0.1 train for 20 epochs, with GT-Muon and three neighbors',
+  statement:
+    'Eight workers at Dirichlet 0.1 train for at most 20 epochs, with GT-Muon and three neighbors',
   sweeps: {
     night: [
       {
         base: {
+          ...everyRun,
           recipe: 'cifar10-resnet20',
-          backend: 'int16',
-          workers: 8,
           epochs: 20,
           // This gives the 1,440 steps of the best trial, which had fewer training images.
           batchSize: 86,
-          compressor: 'low-rank',
           learningRate: 0.016,
-          'algorithm.beta': 0.8,
           freezeBatchNorm: 0.5,
-          testImages: 10_000,
-          evaluateEvery: 0,
-          ownModelTests: 50,
         },
         axes: { dataset: ['cifar10', 'cifar100'] },
+      },
+      {
+        base: { ...everyRun, epochs: 7, batchSize: 64, learningRate: 0.009 },
+        axes: { recipe: 'cifar10-vit' },
+        maxSeeds: 1,
       },
     ],
   },
