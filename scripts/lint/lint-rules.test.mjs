@@ -72,3 +72,13 @@ it('the linter refuses commands that write a file directly', () => {
   )
   expect(refusals).toEqual(checked.flatMap((file) => [1, 2].map((line) => [file, `${line}`])))
 })
+
+it('the linter refuses writes to the page’s store outside of its actions', () => {
+  const checked = ['src/app/session/new.ts', 'src/extras/classroom/new.ts']
+  const refusals = findRefusals(
+    [...checked, 'src/app/lab/page-actions.ts', 'src/app/lab/store.ts', 'src/app/new.test.ts'],
+    ['useLab.setState(x)', 'useLab.getState()'],
+    'changes only through named actions',
+  )
+  expect(refusals).toEqual(checked.map((file) => [file, '1']))
+})

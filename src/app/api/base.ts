@@ -30,7 +30,7 @@ export {
   type ShownTab,
   type ViewName,
 } from '../base/state.ts'
-export { browserStorage, canStoreData, describeStorageError, tabStorage } from '../base/storage.ts'
+export { browserStorage, tabStorage } from '../base/storage.ts'
 export { TabMemory } from '../base/tab-memory.ts'
 export { headerTexts } from '../base/texts/header.ts'
 export { adaptAxisNames, formatStep, getFieldLabel } from '../base/texts/labels.ts'

@@ -10,8 +10,10 @@ export { logAndRethrow, logErrors } from '../lab/log-errors.ts'
 export {
   changeWithUndo,
   copySettingsToForm,
+  fillForm,
   leaveStartPage,
   offerUndo,
+  openView,
   removeWithUndo,
   revealViews,
   setDraft,
@@ -68,6 +70,7 @@ export { formatRoughDuration, runTexts } from '../lab/run/texts.ts'
 export { useDurationEstimate } from '../lab/run/use-estimate.ts'
 export { lazyExport, Slot } from '../lab/Slot.tsx'
 export { describeParticipant, type ParticipantStatus } from '../lab/status.ts'
+export { setBackgroundRun, setQueueRunning } from '../lab/status-actions.ts'
 export { addToLog, isUserDataScreen, type LabState, useLab, waitForState } from '../lab/store.ts'
 export { writeUrl } from '../lab/url-state.ts'
 export { useItemList } from '../lab/use-item-list.ts'

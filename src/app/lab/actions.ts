@@ -17,6 +17,7 @@ import { prepareDatasetFiles, waitForBackbone } from './run/data-sets.ts'
 import { resetScreen } from './run/reset-screen.ts'
 import { stopSiblingSimulations } from './run/sibling-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
+import { setFaults, setLaunching } from './status-actions.ts'
 import { useLab } from './store.ts'
 import type { PageWorker } from './threads/page-worker.ts'
 
@@ -36,11 +37,11 @@ export function createActions(
    * browser's storage.
    */
   function launch(request: LaunchRequest): Promise<void> {
-    useLab.setState({ isLaunching: true })
+    setLaunching(true)
     // Only a run that continues can have begun with an earlier trainer.
     const { earlierTrainer, ...settings } = request.config
     const config = request.savedWorkers ? request.config : settings
-    return requestRun({ ...request, config }).finally(() => useLab.setState({ isLaunching: false }))
+    return requestRun({ ...request, config }).finally(() => setLaunching(false))
   }
 
   async function requestRun(request: LaunchRequest): Promise<void> {
@@ -104,7 +105,7 @@ export function createActions(
       // Tell the thread before changing the store. In a locked room, the store's change makes
       // `forbidFaultsInLockedRoom` send a command that clears the faults, which must arrive last.
       trainingThread.post({ type: 'faults', faults })
-      useLab.setState({ faults })
+      setFaults(faults)
     },
   }
 }

@@ -19,7 +19,7 @@ import { pageTexts } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { StoredRun } from '../record/past-runs/stored-run.ts'
-import type { ScreenName } from './page-state.ts'
+import type { PageState, ScreenName } from './page-state.ts'
 import { getRunTabs } from './run/run-tabs.ts'
 import { addToLog, isUserDataScreen, useLab } from './store.ts'
 
@@ -33,6 +33,8 @@ export const showPaper = (paper: PaperId): void => setPageState({ screen: 'paper
 export const leaveStartPage = (): void =>
   setPageState(({ screen }) => (isUserDataScreen(screen) ? {} : { screen: 'dashboard' }))
 export const showView = (view: ViewName): void => setPageState({ view })
+/** Switches to the dashboard, and there to a view. */
+export const openView = (view: ViewName): void => setPageState({ screen: 'dashboard', view })
 /** Chooses which half of the dashboard a narrow screen shows: the run's form, or the views. */
 export const showArea = (area: 'run' | 'views'): void => setPageState({ area })
 /** On a phone, which shows one area at a time, brings the views to the screen. */
@@ -46,9 +48,25 @@ export const openSearch = (): void =>
 export const showConnectionHelp = (isConnectionHelpOpen: boolean): void =>
   setPageState({ isConnectionHelpOpen })
 export const dismissNotice = (): void => setPageState({ notice: null })
+/** Dismisses the notice only if it still has this text. */
+export const withdrawNotice = (text: string): void =>
+  setPageState(({ notice }) => (notice?.text === text ? { notice: null } : {}))
 export const dismissUrlProblems = (): void => setPageState({ urlProblems: [] })
 
 export const setDraft = (draft: Draft): void => setPageState({ draft, settingsNotes: [] })
+
+/** The form's values, and what belongs to them: who trains them, and remarks on them. */
+type Form = Pick<PageState, 'draft' | 'simulated' | 'runTabs' | 'urlProblems' | 'settingsNotes'>
+
+/** Replaces the given parts of the form at once, so that no listener sees a mixture. */
+export const fillForm = (form: Partial<Form>): void => setPageState(form)
+/** Brings back a form and what was on screen with it, for Undo or the browser's Back button. */
+export const restorePage = (
+  page: Partial<Form & Pick<PageState, 'screen' | 'view' | 'xAxis' | 'lesson' | 'earlierRuns'>>,
+): void => setPageState(page)
+/** Counts the form as edited while this run was on screen. */
+export const markFormEdited = (runId: string): void => setPageState({ runIdAtLastEdit: runId })
+
 export const showDashboardWithDraft = (draft: Draft, settingsNotes: string[]): void =>
   setPageState({
     draft,

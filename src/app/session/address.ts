@@ -7,6 +7,7 @@ import { filterValues } from '../../engine/index.ts'
 import { type Draft, fieldByPath } from '../../library/index.ts'
 import type { LessonPosition } from '../lab/lessons/schema.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
+import { restorePage } from '../lab/page-actions.ts'
 import type { RunTabs, ScreenName } from '../lab/page-state.ts'
 import { type RoomAddress, resolveRoom } from '../lab/room/home.ts'
 import { setDraftWorkers } from '../lab/run/check-run.ts'
@@ -174,7 +175,7 @@ export function syncUrlWithStore({ room, secret }: RoomAddress, home: RoomAddres
     lastChange = { changedFields: '', atMs: 0 }
     lastUrl = location.href
     if (lesson && !onlyScreenDiffers) enterStep(lesson)
-    useLab.setState(onlyScreenDiffers ? { screen } : writtenSettings)
+    restorePage(onlyScreenDiffers ? { screen } : writtenSettings)
     showLinkedPaper(address)
     const hadInitialSettings = (history.state as HistoryEntryState | null)?.greets
     if (!onlyScreenDiffers && hadInitialSettings) simulateWhileAlone()

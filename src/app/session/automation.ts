@@ -18,7 +18,7 @@ import {
 import { type BackendChoice, listNoteTexts, sleep } from '../../engine/index.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
-import { leaveStartPage } from '../lab/page-actions.ts'
+import { fillForm, leaveStartPage } from '../lab/page-actions.ts'
 import { continueAsHost } from '../lab/past-runs/continue-in-tabs.ts'
 import { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
@@ -58,7 +58,7 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       const runConfig = scriptResult ? scriptResult.config : formResult.config
       if (!runConfig)
         throw new Error(`the form of this tab is not valid: ${JSON.stringify(formResult.issues)}`)
-      if (scriptResult) useLab.setState({ settingsNotes: listNoteTexts(scriptResult.notes) })
+      if (scriptResult) fillForm({ settingsNotes: listNoteTexts(scriptResult.notes) })
       await actions.start(runConfig, simulated, (scriptResult || formResult).choices)
       // Scripts expect the dashboard.
       leaveStartPage()

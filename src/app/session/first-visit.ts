@@ -7,7 +7,13 @@ import { getDataTraits, logIgnored } from '../../engine/index.ts'
 import { withStorageTimeout } from '../base/database.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { browserStorage, canStoreData, tabStorage } from '../base/storage.ts'
-import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
+import {
+  leaveStartPage,
+  markFormEdited,
+  restorePage,
+  showScreen,
+  showView,
+} from '../lab/page-actions.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 import {
   LAST_SHOWN_RUN_KEY,
@@ -171,7 +177,8 @@ function reopenRecording(storedRun: ArchivedRun, { onlyIfAlone }: { onlyIfAlone:
         openReplay(storedRun, metrics, insight, 'own run')
         // The screen and the view stay, so that a user who is on the start page or is editing an
         // update rule still sees that.
-        useLab.setState({ screen, view, runIdAtLastEdit: storedRun.id })
+        restorePage({ screen, view })
+        markFormEdited(storedRun.id)
         if (onlyIfAlone) closeRecordingWhenTabJoins()
       },
       // A run that cannot be read is reported in the list of runs, not here.

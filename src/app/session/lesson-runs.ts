@@ -2,6 +2,7 @@
 
 import { logIgnored } from '../../engine/index.ts'
 import { TabMemory } from '../base/tab-memory.ts'
+import { restorePage } from '../lab/page-actions.ts'
 import { loadMetrics, loadStoredRun } from '../lab/past-runs/stored-runs.ts'
 import { type LabState, useLab } from '../lab/store.ts'
 import { addPreviousRun, type EarlierRun } from '../record/past-runs/earlier-runs.ts'
@@ -46,7 +47,7 @@ async function restoreRuns({ lessonKey, letteredRuns, finishedRunId }: LessonRun
   if (finishedRunId) earlierRuns = await addStoredRun(earlierRuns, finishedRunId)
   const state = useLab.getState()
   if (toLessonKey(state) === lessonKey && state.earlierRuns.length === 0)
-    useLab.setState({ earlierRuns })
+    restorePage({ earlierRuns })
 }
 
 /** Adds nothing if the run has been deleted. */

@@ -28,7 +28,7 @@ import { createActions } from '../lab/actions.ts'
 import type { Session } from '../lab/extras.ts'
 import { switchToCifarWhenReady } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
-import { setCores } from '../lab/page-actions.ts'
+import { fillForm, setCores } from '../lab/page-actions.ts'
 import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/auto-store.ts'
 import { listenForContinuations } from '../lab/past-runs/continue-in-tabs.ts'
 import { watchInterruptedRuns } from '../lab/past-runs/interrupted.ts'
@@ -46,6 +46,13 @@ import { syncRunToStore } from '../lab/run/run-on-screen.ts'
 import { yieldToSiblingTabs } from '../lab/run/sibling-tabs.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
 import { warmUpOnRequest } from '../lab/run/warm-up.ts'
+import {
+  advanceClock,
+  reportMissingWebRtc,
+  setCoresInUse,
+  setRoom,
+  setSignaling,
+} from '../lab/status-actions.ts'
 import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
@@ -104,10 +111,7 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   syncRunToStore(coordinator, simulation, () => syncLinksToStore(tab))
   syncPageTitle()
   if (hasWebRtc) monitorConnections(room, iceServers)
-  else
-    useLab.setState(({ connectivity }) => ({
-      connectivity: { ...connectivity, device: { ...connectivity.device, server: 'no WebRTC' } },
-    }))
+  else reportMissingWebRtc()
   renewIceServers(
     async () => resolveConnection(address, await loadSettings(address)).iceServers,
     room,
@@ -137,7 +141,7 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
   address.searchParams.set('simulated', 'true')
   const { draft, lesson, problems, notes } = parseUrl(address)
   if (lesson) enterStep(lesson)
-  useLab.setState({ draft, simulated: true, urlProblems: problems, settingsNotes: notes })
+  fillForm({ draft, simulated: true, urlProblems: problems, settingsNotes: notes })
   logPageEvents()
   // Runs are stored even here, in memory, because lessons compare them.
   void watchStoredRuns()
@@ -187,15 +191,15 @@ async function resolveRoomOptions(address: URL) {
     command: settings.command,
   }
   if (lesson) enterStep(lesson)
-  useLab.setState({
+  setSignaling(signaling)
+  fillForm({
     draft: { ...draft, ...readInvalidFields() },
     simulated: simulated || !hasWebRtc,
     runTabs: readRunTabs(tabCount),
-    signaling,
     urlProblems: [...urlState.problems, ...problems],
     settingsNotes: urlState.notes,
   })
-  useLab.setState(({ room }) => ({ room: { ...room, ...roomIdentity } }))
+  setRoom({ ...useLab.getState().room, ...roomIdentity })
   // The server tells its secret to all of its pages, so links to named rooms do not need it.
   const serverSecret = (isOwnServer && settings.secret) || ''
   const options = {
@@ -260,7 +264,7 @@ function warnOnceIfStorageIsFull(): void {
 function handleWorkerEvent(event: WorkerEvent, tab: Tab): void {
   // An insight is a sample image, prediction or model that is only for this page.
   if (event.type === 'insight') return addInsight(event.run, event.insight)
-  if (event.type === 'cores') return useLab.setState({ coresInUse: event.count })
+  if (event.type === 'cores') return setCoresInUse(event.count)
   // `stored` and `unstored` tell whether a checkpoint of the run could be stored.
   if (event.type === 'stored') return void storeRunUnderWay(event.run, event.step)
   if (event.type === 'unstored')
@@ -269,7 +273,7 @@ function handleWorkerEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type !== 'tick') return
   syncLinksToStore(tab)
   // Only during a run does anything on screen depend on the time.
-  if (isActive(useLab.getState().run)) useLab.setState({ nowMs: Date.now() })
+  if (isActive(useLab.getState().run)) advanceClock()
 }
 
 /**

@@ -12,7 +12,8 @@ import { lazyExport, waitForState } from '../../app/api/lab.ts'
 import { getLessonStep, isAssignment } from '../../app/api/lessons.ts'
 import { HeaderCodeButton, LeadClassButton } from './class/ClassDialog.tsx'
 import { initializeClass, isPupilIn, isTeacherIn } from './class/classes.ts'
-import { keepComposerOpenAcrossReloads, openComposer } from './composer/open-composer.ts'
+import { keepComposerOpenAcrossReloads } from './composer/open-composer.ts'
+import { openComposer } from './page-actions.ts'
 
 declare module '../../app/lab/page-state.ts' {
   interface Screens {

@@ -7,11 +7,11 @@
 import { RunRefused } from '../../../cluster/index.ts'
 import { takeRunLock } from '../../base/locks.ts'
 import { formatStep } from '../../base/texts/labels.ts'
-import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { EMPTY_INSIGHT } from '../../record/predictions/recorded-insight.ts'
 import type { InterruptedRun, LaunchRequest, RunActions } from '../action-types.ts'
 import { leaveStartPage } from '../page-actions.ts'
 import { useInsight } from '../predictions/insight-store.ts'
+import { showMetrics } from '../run/run-on-screen.ts'
 import type { SimulatedRun } from '../run/simulated-run.ts'
 import { addToLog, useLab } from '../store.ts'
 import { convertToSimulation } from './continue-in-tabs.ts'
@@ -76,12 +76,4 @@ export async function continueInterrupted(
     clients: new Map(),
   })
   addToLog('info', pastRunTexts.checkpoint.opened(run.name, formatStep(run.config, step)))
-}
-
-function showMetrics(metrics: MetricsStore): void {
-  useLab.setState(({ metricsVersion }) => ({
-    metrics,
-    metricsVersion: metricsVersion + 1,
-    view: 'charts',
-  }))
 }

@@ -8,8 +8,9 @@ import { removeCachedBackbone } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
 import { isAnyRunLive } from '../../base/locks.ts'
 import { describeStorageError, isQuotaError } from '../../base/storage.ts'
+import { openView, showArea } from '../page-actions.ts'
 import { removeLocalDatasets } from '../run/data-sets.ts'
-import { addToLog, useLab } from '../store.ts'
+import { addToLog } from '../store.ts'
 import { pastRunTexts } from './texts.ts'
 
 /** A run or item that only this page has. */
@@ -60,7 +61,10 @@ export async function askForSpace(unstored: Unstored, error: unknown, bytes?: nu
   const { notKept, showStorage } = pastRunTexts.storedRuns
   addToLog('warning', notKept(unstored.name, await describeStorageError(error, bytes)), {
     label: showStorage,
-    onClick: () => useLab.setState({ screen: 'dashboard', area: 'views', view: 'runs' }),
+    onClick() {
+      openView('runs')
+      showArea('views')
+    },
   })
 }
 

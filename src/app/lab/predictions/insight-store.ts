@@ -22,6 +22,7 @@ import {
   type RecordedInsight,
   type TextSample,
 } from '../../record/predictions/recorded-insight.ts'
+import { reportActivity } from '../status-actions.ts'
 import { useLab } from '../store.ts'
 
 /**
@@ -58,7 +59,7 @@ export const useInsight = create<InsightState>()(() => createInsightState(null))
 /** Adds an insight message of a run. A message of another run discards everything from before. */
 export function addInsight(runId: string, insight: Insight): void {
   // Progress of the clients counts as activity, or the page would report a long round as stalled.
-  if (insight.type === 'clients') useLab.setState({ lastActivityAtMs: Date.now() })
+  if (insight.type === 'clients') reportActivity()
   useInsight.setState((state) => {
     const runState = state.runId === runId ? state : createInsightState(runId)
     if (insight.type === 'result') return { ...runState, finalAccuracy: insight.averagedAccuracy }

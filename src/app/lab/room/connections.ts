@@ -6,9 +6,9 @@ import { logIgnored } from '../../../engine/index.ts'
 import { LOOPBACK_HOST_PATTERN, type PeerId, type Room } from '../../../p2p/index.ts'
 import type { IceCandidateKinds } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
+import { setConnectivity } from '../status-actions.ts'
 import { useLab } from '../store.ts'
 import { createInvitation } from './invitation.ts'
-import { reuseIfEqual } from './room-view.ts'
 
 const MEASURE_INTERVAL_MS = 1_000
 /**
@@ -68,9 +68,7 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
       addresses: candidateKinds,
     }
-    useLab.setState(({ connectivity }) => ({
-      connectivity: reuseIfEqual(connectivity, { device: deviceStatus, peers }),
-    }))
+    setConnectivity({ device: deviceStatus, peers })
   }
 
   setInterval(() => {

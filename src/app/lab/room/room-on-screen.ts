@@ -4,8 +4,9 @@
 
 import type { Tab } from '../../../cluster/index.ts'
 import { throttle } from '../../base/throttle.ts'
-import { addToLog, useLab } from '../store.ts'
-import { buildLinkView, buildRoomView, reuseIfEqual } from './room-view.ts'
+import { setLinks, setRoom } from '../status-actions.ts'
+import { addToLog } from '../store.ts'
+import { buildLinkView, buildRoomView } from './room-view.ts'
 
 const UPDATE_INTERVAL_MS = 50
 
@@ -16,10 +17,7 @@ export function syncRoomToStore(
   { room, coordinator }: Tab,
   address: Parameters<typeof buildRoomView>[2],
 ): void {
-  const updateStore = () => {
-    const view = buildRoomView(room.getState(), coordinator.getState(), address)
-    useLab.setState(({ room: previousView }) => ({ room: reuseIfEqual(previousView, view) }))
-  }
+  const updateStore = () => setRoom(buildRoomView(room.getState(), coordinator.getState(), address))
   const updateStoreThrottled = throttle(UPDATE_INTERVAL_MS, updateStore)
   let shownUrgentState = serializeUrgentState(coordinator)
   coordinator.subscribe(() => {
@@ -45,6 +43,5 @@ function serializeUrgentState(coordinator: Tab['coordinator']): string {
 }
 
 export function syncLinksToStore(tab: Tab): void {
-  const links = buildLinkView(tab.links())
-  useLab.setState((state) => ({ links: reuseIfEqual(state.links, links) }))
+  setLinks(buildLinkView(tab.links()))
 }

@@ -17,6 +17,8 @@ import {
 } from '../../../engine/index.ts'
 import { type DatasetStatus, resolveDraftConfig } from '../../../library/index.ts'
 import { watchDatasetStatuses } from '../../base/datasets.ts'
+import { withdrawNotice } from '../page-actions.ts'
+import { setDatasets } from '../status-actions.ts'
 import { addToLog, useLab } from '../store.ts'
 import { runInThread } from '../threads/job-thread.ts'
 import { runTexts } from './texts.ts'
@@ -114,7 +116,7 @@ export async function prepareDatasetFiles(files: readonly File[]): Promise<void>
     const cifarFiles = selectCifarFiles(files)
     return prepareInThread(cifarFiles.length > 0 ? cifarFiles : files.slice(0, 1))
   }
-  useLab.setState(({ notice }) => ({ notice: notice?.text === missingFilesNotice ? null : notice }))
+  withdrawNotice(missingFilesNotice)
   const failures: unknown[] = []
   for (const [datasetName, idxFiles] of idxFilesByDataset)
     await prepareIdxFiles(datasetName, idxFiles).catch((error) => failures.push(error))
@@ -208,5 +210,5 @@ function publishStatuses(): void {
   const statuses = { ...serverStatuses }
   for (const [name, status] of localStatuses)
     if (statuses[name]?.state !== 'ready') statuses[name] = status
-  useLab.setState({ datasets: statuses })
+  setDatasets(statuses)
 }

@@ -7,6 +7,7 @@
 import type { RunConfig } from '../../../engine/index.ts'
 import { type Draft, findMinimalDraft } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
+import { fillForm, showView } from '../page-actions.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { hasWebRtc } from '../room/room-on-screen.ts'
 import { useLab } from '../store.ts'
@@ -37,7 +38,7 @@ export function setInitialSettings(config: RunConfig): void {
  */
 export function simulateWhileAlone(): void {
   hasSimulatedByDefault = true
-  useLab.setState({ simulated: true, draft: initialDraft })
+  fillForm({ simulated: true, draft: initialDraft })
   stopWaitingForTabs()
   stopWaitingForTabs = useLab.subscribe(({ simulated, draft, lesson, room, run }) => {
     if (!simulated || lesson || draft.workers !== initialDraft.workers) return stopWaitingForTabs()
@@ -47,7 +48,7 @@ export function simulateWhileAlone(): void {
     if (!hasTabToTrainWith || isActive(run)) return
     stopWaitingForTabs()
     const { workers: _, ...draftWithoutWorkers } = draft
-    useLab.setState({ simulated: false, draft: draftWithoutWorkers })
+    fillForm({ simulated: false, draft: draftWithoutWorkers })
   })
 }
 
@@ -58,7 +59,7 @@ const isLiveRun = (run: ShownRun | null) => run !== null && run.phase !== 'repla
 /** Resets the form to the settings that the page starts with if its URL has none. */
 export function restoreDefaults(): void {
   if (hasSimulatedByDefault && useLab.getState().room.tabs.length <= 1) simulateWhileAlone()
-  else useLab.setState({ draft: {}, simulated: !hasWebRtc })
+  else fillForm({ draft: {}, simulated: !hasWebRtc })
 }
 
 /** Prepares a run that learns from text, with simulated workers if this tab is alone. */
@@ -67,9 +68,7 @@ export function prepareLanguageModelRun(dataset: 'speeches' | 'own-texts'): void
   // On the built-in speeches, four workers learn words within two minutes on two cores. With the
   // user's own texts, more than two workers would need a lot of text.
   const draft = { dataset, workers: dataset === 'speeches' ? '4' : '2' }
-  useLab.setState(({ simulated, room }) => ({
-    draft,
-    simulated: simulated || room.tabs.length <= 1,
-    view: 'predictions',
-  }))
+  const { simulated, room } = useLab.getState()
+  fillForm({ draft, simulated: simulated || room.tabs.length <= 1 })
+  showView('predictions')
 }

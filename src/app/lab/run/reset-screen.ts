@@ -8,7 +8,7 @@ import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { enterStep } from '../lessons/visit.ts'
-import { offerUndo } from '../page-actions.ts'
+import { offerUndo, restorePage } from '../page-actions.ts'
 import { leaveReplay, openReplay } from '../past-runs/replay.ts'
 import { findInsight } from '../predictions/insight-store.ts'
 import { useLab } from '../store.ts'
@@ -21,7 +21,7 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
   leaveReplay()
   coordinator.forgetEndedRun()
   simulation.forget()
-  useLab.setState({ urlProblems: [], settingsNotes: [], earlierRuns: [], runTabs: null })
+  restorePage({ urlProblems: [], settingsNotes: [], earlierRuns: [], runTabs: null })
   const { lesson } = useLab.getState()
   if (lesson) enterStep(lesson)
   else restoreDefaults()
@@ -37,7 +37,7 @@ function rememberScreen(): () => void {
   return () => {
     if (results && !isActive(useLab.getState().run))
       openReplay(results.run, results.metrics, results.insight)
-    useLab.setState({ draft, simulated, runTabs, urlProblems, earlierRuns, view, xAxis })
+    restorePage({ draft, simulated, runTabs, urlProblems, earlierRuns, view, xAxis })
   }
 }
 

@@ -216,7 +216,7 @@ function getWarningWatcher(metrics: MetricsStore, config: RunConfig) {
 }
 
 /** Adds metrics to this page's run, even while a recording is on screen in its place. */
-export function addMetrics(events: readonly MetricEvent[]): void {
+function addMetrics(events: readonly MetricEvent[]): void {
   const { replay } = useLab.getState()
   const { metrics: liveMetrics, run } = replay?.previousView ?? useLab.getState()
   for (const event of events) {
@@ -232,6 +232,15 @@ export function addMetrics(events: readonly MetricEvent[]): void {
   useLab.setState(({ metricsVersion }) => ({
     metricsVersion: metricsVersion + 1,
     lastActivityAtMs: Date.now(),
+  }))
+}
+
+/** Replaces the metrics on screen, and shows their charts. */
+export function showMetrics(metrics: MetricsStore): void {
+  useLab.setState(({ metricsVersion }) => ({
+    metrics,
+    metricsVersion: metricsVersion + 1,
+    view: 'charts',
   }))
 }
 

@@ -63,10 +63,8 @@ export function groupSubmissions(submissions: readonly Submission[]): Submission
   }))
 }
 
-export const findRowResult = (
-  { runs }: Submission,
-  { key }: AssignmentRow,
-): RowResult | undefined => runs.find(({ config }) => toRowKey(config) === key)
+const findRowResult = ({ runs }: Submission, { key }: AssignmentRow): RowResult | undefined =>
+  runs.find(({ config }) => toRowKey(config) === key)
 
 /** Returns the verdicts as `verdicts[row][file]`. */
 export const computeVerdicts = (

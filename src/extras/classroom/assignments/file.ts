@@ -72,7 +72,7 @@ export interface Submission extends HandIn {
 }
 
 /** Thrown for a file that is not a valid submission. The message says what is wrong. */
-export class HandInError extends Error {
+class HandInError extends Error {
   readonly kind = 'hand-in'
 }
 

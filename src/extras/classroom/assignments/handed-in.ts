@@ -5,9 +5,10 @@
 
 import { create } from 'zustand'
 import { formatBytes } from '../../../app/api/base.ts'
-import { revealViews, useLab } from '../../../app/api/lab.ts'
+import { openView, revealViews } from '../../../app/api/lab.ts'
 import { getErrorMessage, unpackZip } from '../../../engine/index.ts'
 import { isSystemFile } from '../../own-data/images/image-folder.ts'
+import { setChecking } from '../page-actions.ts'
 import type { Submission } from './file.ts'
 import { handInTexts } from './texts.ts'
 
@@ -42,7 +43,7 @@ export const useSubmissions = create<OpenedFiles>()(() => initialState)
 export const isHandInFile = ({ name }: Pick<File, 'name'>): boolean => /\.html?$/i.test(name)
 
 export function openSubmissionCheck(): void {
-  useLab.setState({ checking: true })
+  setChecking(true)
   showAssignmentView()
 }
 
@@ -57,12 +58,12 @@ export const clearNameFocusRequest = (): void => useSubmissions.setState({ shoul
 
 function showAssignmentView(): void {
   revealViews()
-  useLab.setState({ view: 'assignment', screen: 'dashboard' })
+  openView('assignment')
 }
 
 export function closeSubmissionCheck(): void {
   useSubmissions.setState(initialState)
-  useLab.setState({ checking: false })
+  setChecking(false)
 }
 
 /** Adds files to the check. A submission that is opened twice counts once. */

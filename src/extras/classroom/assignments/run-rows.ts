@@ -7,7 +7,13 @@
 import { create } from 'zustand'
 import { isActive, type ShownRoom, type ShownRun } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
-import { loadStoredRuns, useLab, useStoredRuns, waitForState } from '../../../app/api/lab.ts'
+import {
+  loadStoredRuns,
+  setQueueRunning,
+  useLab,
+  useStoredRuns,
+  waitForState,
+} from '../../../app/api/lab.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
 import { chooseTrial } from '../../../app/api/lessons.ts'
 import { logIgnored } from '../../../engine/index.ts'
@@ -134,6 +140,4 @@ function waitForQueueChange(): Promise<void> {
 
 // Tells the page about the queue, so that its runs do not change the screen while the student
 // reads.
-useRowQueue.subscribe(({ assignmentId }) =>
-  useLab.setState({ isQueueRunning: assignmentId !== null }),
-)
+useRowQueue.subscribe(({ assignmentId }) => setQueueRunning(assignmentId !== null))

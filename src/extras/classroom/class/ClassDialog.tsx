@@ -66,7 +66,7 @@ export function LeadClassButton() {
 }
 
 /** A button that asks for a code: for pupils, and for anybody else who knows the name of a room. */
-export function CodeButton() {
+function CodeButton() {
   const [opened, { open, close }] = useDisclosure(false)
   return (
     <>

@@ -20,6 +20,7 @@ import {
   isUserDataScreen,
   LOCKED_CLASS_KEY,
   leaveStartPage,
+  openView,
   showScreen,
   useLab,
 } from '../../../app/api/lab.ts'
@@ -154,7 +155,7 @@ export const isPupilIn = (room: ShownRoom): boolean =>
 export const isUnopenedClass = (room: ShownRoom): boolean =>
   room.isUnopenedClass && room.tabs.length === 1
 
-export const showClassView = (): void => useLab.setState({ screen: 'dashboard', view: 'class' })
+export const showClassView = (): void => openView('class')
 
 const CODE_HIDDEN_KEY = 'tabswarm-code-hidden'
 

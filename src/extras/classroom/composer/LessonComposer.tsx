@@ -42,6 +42,7 @@ import { describeDifferences } from '../../../app/api/records.ts'
 import { CopyButton } from '../../../app/api/widgets.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { findMinimalDraft } from '../../../library/index.ts'
+import { closeComposer } from '../page-actions.ts'
 import { describeComposerIssue } from './composed-field.ts'
 import {
   type ComposedRun,
@@ -49,7 +50,6 @@ import {
   type Composition,
   changeComposition,
   changeStep,
-  closeComposer,
   createComposedStep,
   moveStep,
   removeStep,

@@ -8,7 +8,7 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
 import type { ViewName } from '../../../app/api/base.ts'
-import { removeWithUndo, useLab } from '../../../app/api/lab.ts'
+import { removeWithUndo } from '../../../app/api/lab.ts'
 import {
   type ControlName,
   type Lesson,
@@ -293,5 +293,3 @@ function toLessonId(title: string): string {
     .match(/[a-z0-9]+/g) ?? ['lesson']
   return words.join('-').slice(0, 60).replace(/-$/, '')
 }
-
-export const closeComposer = (): void => useLab.setState({ composing: false })

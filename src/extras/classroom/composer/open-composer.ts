@@ -1,9 +1,8 @@
 import { TabMemory } from '../../../app/api/base.ts'
 import { useLab } from '../../../app/api/lab.ts'
+import { openComposer } from '../page-actions.ts'
 
 const isComposerOpen = new TabMemory<boolean>('composing')
-
-export const openComposer = () => useLab.setState({ composing: true, area: 'run' })
 
 export function keepComposerOpenAcrossReloads(): void {
   if (isComposerOpen.get()) openComposer()

@@ -9,6 +9,7 @@ import type { LabActions } from '../../../../app/api/lab.ts'
 import {
   addToLog,
   compareOnlyRuns,
+  fillForm,
   type LabState,
   listInterruptedRuns,
   loadStoredRuns,
@@ -77,7 +78,7 @@ export async function runComparison(
     releaseLock?.()
     if (activeQueue === thisQueue) cancelComparison()
     // The runs have overwritten the settings in the form, so the user's are restored.
-    if (!activeQueue) useLab.setState({ draft: formSettings, simulated })
+    if (!activeQueue) fillForm({ draft: formSettings, simulated })
   }
 }
 

@@ -13,6 +13,7 @@ import {
   copySettingsToForm,
   logErrors,
   offerUndo,
+  openView,
   showView,
   useLab,
   writeUrl,
@@ -154,7 +155,7 @@ export function buildComparisonLink({
  * until somebody asks for it.
  */
 async function openSweep(text: string, reported?: string): Promise<boolean> {
-  useLab.setState({ screen: 'dashboard', view: 'compare' })
+  openView('compare')
   if (!rememberedComparison.get()?.isRunning)
     return openComparison({ text, simulated: true, isRunning: false, reported })
   addToLog('warning', comparisonTexts.busy)

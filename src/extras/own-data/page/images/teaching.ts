@@ -12,6 +12,7 @@ import {
   buildShownModel,
   findDistinctLocalModel,
   type LabState,
+  setBackgroundRun,
   showScreen,
   useInsight,
   useLab,
@@ -127,7 +128,7 @@ const toSoloConfig = (config: RunConfig): RunConfig => ({
 function showSoloRun(soloRun: SimulationControls): void {
   soloRun.listen({
     onState(run) {
-      useLab.setState({ hasBackgroundRun: isActive(run) })
+      setBackgroundRun(isActive(run))
       useTaughtModels.setState(({ aloneProgress }) => ({
         aloneProgress: isActive(run) ? (aloneProgress ?? 0) : null,
       }))

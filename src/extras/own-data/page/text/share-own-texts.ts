@@ -7,8 +7,10 @@ import { isActive, type ShownRoom, throttle } from '../../../../app/api/base.ts'
 import {
   buildShownModel,
   changeWithUndo,
+  fillForm,
   type LabState,
   leaveReplay,
+  openView,
   setSimulated,
   useInsight,
   useLab,
@@ -54,8 +56,8 @@ export function startOwnTextsSync(tab: Tab): void {
     show({ typed, files }) {
       useOwnTexts.setState({ typed, files })
       leaveReplay()
-      if (!isCollecting(useLab.getState())) useLab.setState({ draft: { dataset: 'own-texts' } })
-      useLab.setState({ view: 'predictions', screen: 'dashboard' })
+      if (!isCollecting(useLab.getState())) fillForm({ draft: { dataset: 'own-texts' } })
+      openView('predictions')
     },
     clear: () => useOwnTexts.setState(useOwnTexts.getInitialState()),
   })
