@@ -10,7 +10,7 @@ import { quickRun, Tab } from './lab-fixture.ts'
 import { FAR_HOST, openClass, visit } from './people.ts'
 
 /**
- * `npm run test:handing-on` names an installed package, and the address at which it serves the lab.
+ * `npx tsx scripts/test/handing-on.mjs` names an installed package, and the address at which it serves the lab.
  */
 const { INSTALLED_LAB, INSTALLED_IN = root } = process.env
 

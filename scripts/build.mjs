@@ -15,6 +15,7 @@ const vite = path.join(projectFolder, 'node_modules/vite/bin/vite.js')
 
 await runScript(async () => {
   if (flags.length === 0) return setUp({ build: true, manual: true })
+  await setUp()
   const env = createProgramEnvironment()
   process.exitCode =
     spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit', env }).status ?? 1

@@ -13,10 +13,10 @@ import { canWrite, projectFolder, reasonAgainst, SetupError } from './project.mj
 import { prepareSpeeches } from './speeches.mjs'
 import { seconds } from './steps.mjs'
 
-export { filesIn, hashOf } from './files.mjs'
+export { filesIn } from './files.mjs'
 export { buildManual } from './manual.mjs'
-export { configFlags, replaceBuild } from './pages.mjs'
-export { addManual, canWrite, projectFolder, SetupError, seconds }
+export { replaceBuild } from './pages.mjs'
+export { canWrite, projectFolder, SetupError, seconds }
 
 /** @typedef {import('./steps.mjs').Log} Log */
 

@@ -44,7 +44,7 @@ function whyNotWritable(place) {
  * Throws the system's error unless this user may write this file or folder, which must exist.
  * Changes nothing.
  */
-export function tryToWrite(place) {
+function tryToWrite(place) {
   if (statSync(place).isDirectory()) rmdirSync(mkdtempSync(path.join(place, '.tabswarm-')))
   else closeSync(openSync(place, 'r+'))
 }

@@ -24,7 +24,7 @@ jobs:
         with:
           node-version: 26
           cache: npm
-      - run: npm run test:quick
+      - run: npm test -- --quick
       - run: npm run build
       - id: cached
         uses: actions/cache/restore@v6

@@ -1,4 +1,4 @@
-// `npm run test:class`: a teacher and eight pupils, each with a browser profile of their own and a
+// `npx tsx scripts/test/class.mts`: a teacher and eight pupils, each with a browser profile of their own and a
 // slow network. One mistypes the code, one comes late, and the teacher reloads during the run.
 // Nobody may be lost. Flags: --times 20, --latency 200 (milliseconds).
 

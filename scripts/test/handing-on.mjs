@@ -1,4 +1,4 @@
-// `npm run test:handing-on [-- --node-image NAME]`: tries every way to distribute the lab, each in
+// `npx tsx scripts/test/handing-on.mjs [-- --node-image NAME]`: tries every way to distribute the lab, each in
 // a clean folder: as an npm package, from its git address, as a container, and as static files.
 // NAME replaces the base image of the container.
 import { spawnSync } from 'node:child_process'
@@ -77,7 +77,9 @@ function options() {
   try {
     return parseArgs({ options: { 'node-image': { type: 'string' } } }).values
   } catch (error) {
-    throw new SetupError(`npm run test:handing-on: ${error.message}; allowed: --node-image NAME`)
+    throw new SetupError(
+      `npx tsx scripts/test/handing-on.mjs: ${error.message}; allowed: --node-image NAME`,
+    )
   }
 }
 

@@ -1,7 +1,7 @@
 // Starts two real browsers in networks that cannot reach each other. Both must say so. After the
 // lab is started again with --relay, they must train together, first over UDP, and then over TCP
 // while UDP is blocked.
-//   npm run test:relay
+//   npx tsx scripts/test/relay.mts
 // This needs Linux, root and coturn. Screenshots of the dashboard are in test-results/relay.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -63,6 +63,12 @@ export function listBatches({ groups, length, scenarios }) {
       { id: 'lint', group: 'checks', name: 'format and lint', command: biome },
       { id: 'types', group: 'checks', name: 'types', command: typeScript },
       { id: 'imports', group: 'checks', name: 'imports', command: dependencyCruiser },
+      {
+        id: 'unused',
+        group: 'checks',
+        name: 'unused code',
+        command: [inPackages('knip/bin/knip.js')],
+      },
     ],
   ]
   return batches.map((batch) => batch.filter(({ group }) => groups.includes(group)))

@@ -1,7 +1,7 @@
 // @ts-check
 // Which tests each suite has. A unit test says itself that it is long, with `{ tags: 'long' }`, or
 // for a whole file with Vitest's module tag. Nearly all scenarios of the whole product are long, so
-// there the short ones are tagged, with `@core`, and the longest with `@slow`.
+// there the short ones are tagged, with `@core`.
 import { parseArgs } from 'node:util'
 import { SetupError } from '../../setup/project.mjs'
 
@@ -43,18 +43,6 @@ const suites = {
     scenarios: '--grep-invert=@core',
     announcement: 'These are the tests that `npm test` leaves out.',
   },
-  medium: {
-    groups: testGroups,
-    length: 'long',
-    scenarios: '--grep-invert=@core|@slow',
-    announcement: 'These are the tests that `npm test` leaves out, without the slowest scenarios.',
-  },
-  slow: {
-    groups: ['e2e'],
-    length: 'long',
-    scenarios: '--grep=@slow',
-    announcement: 'These are the slowest scenarios.',
-  },
 }
 
 /**
@@ -62,15 +50,12 @@ const suites = {
  * @returns {Suite}
  */
 export function chooseSuite(args) {
-  const { only, quick, full, ...parts } = parseFlags(args)
-  const [part, secondPart] = Object.keys(parts)
-  if (part && !full) throw new SetupError(`npm test: got --${part} alone; allowed: with --full`)
-  if (secondPart)
-    throw new SetupError(`npm test: got --${part} and --${secondPart}; allowed: one of them`)
+  const { only, quick, full, rest } = parseFlags(args)
+  if (rest && !full) throw new SetupError('npm test: got --rest alone; allowed: with --full')
   if (quick && full) throw new SetupError('npm test: got --quick and --full; allowed: one of them')
   let suite = suites.core
   if (quick) suite = suites.quick
-  if (full) suite = suites[part ?? 'full']
+  if (full) suite = rest ? suites.rest : suites.full
   if (only === undefined) return suite
   if (!allGroups.includes(only))
     throw new SetupError(`npm test: --only got "${only}"; allowed: ${allGroups.join(', ')}`)
@@ -88,14 +73,12 @@ function parseFlags(args) {
         quick: flag,
         full: flag,
         rest: flag,
-        medium: flag,
-        slow: flag,
       },
     }).values
   } catch (error) {
     const { message } = /** @type {Error} */ (error)
     throw new SetupError(
-      `npm test: ${message}; allowed: --only ${allGroups.join('|')}, --quick, --full, --rest, --medium, --slow`,
+      `npm test: ${message}; allowed: --only ${allGroups.join('|')}, --quick, --full, --rest`,
     )
   }
 }

@@ -18,10 +18,11 @@ it('the full suite runs every stage without a filter', () => {
     'lint',
     'types',
     'imports',
+    'unused',
   ])
 })
 
-it('the rest is what `npm test` leaves out, and each of its tests is either medium or slow', () => {
+it('the rest is what `npm test` leaves out', () => {
   const rest = listFilteredStages('--full', '--rest')
   expect(listFilteredStages().slice(0, 3)).toEqual([
     'node --tags-filter=!long',
@@ -33,16 +34,11 @@ it('the rest is what `npm test` leaves out, and each of its tests is either medi
     'browser --tags-filter=long',
     'e2e --grep-invert=@core',
   ])
-  expect(listFilteredStages('--full', '--medium')).toEqual(
-    rest.with(2, 'e2e --grep-invert=@core|@slow'),
-  )
-  expect(listFilteredStages('--full', '--slow')).toEqual(['e2e --grep=@slow'])
 })
 
 it.each([
   ['--only gpu', '--only got "gpu"; allowed: checks, node, browser, e2e'],
-  ['--slow', 'got --slow alone; allowed: with --full'],
-  ['--full --rest --slow', 'got --rest and --slow; allowed: one of them'],
+  ['--rest', 'got --rest alone; allowed: with --full'],
   ['--quick --full', 'got --quick and --full'],
   ['--fast', /--fast.*allowed: --only/],
 ])('refuses %s', (flags, message) => {

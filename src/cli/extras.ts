@@ -76,7 +76,7 @@ export interface UserDataFiles {
 }
 
 /** A model that was imported from a file, such as ONNX, and from which a run begins. */
-export interface ImportedModelFile {
+interface ImportedModelFile {
   settings: SettingValues
   /**
    * The settings that record from which file the run begins. They are passed to `resolveConfig` as

@@ -112,7 +112,6 @@ export {
   findTargetResult,
   groupEvaluationsByStep,
   MAX_CURVE_POINTS,
-  type TargetResult,
   type WorkerEvaluation,
   withClientBytes,
 } from './results/curve.ts'
@@ -186,7 +185,6 @@ export {
   findBreach,
   type Release,
   roundUpEpsilon,
-  type Terms,
 } from './terms/terms.ts'
 export {
   countCpuThreads,

@@ -63,15 +63,7 @@ export const getWorkerColor = (rank: number) => `var(--worker-${rank % WORKER_CO
  * Workers differ in shape as well as in color. 7 shapes and 16 colors share no factor, so the first
  * 112 workers all look different.
  */
-export const markerShapes = [
-  'circle',
-  'square',
-  'triangle',
-  'diamond',
-  'cross',
-  'wedge',
-  'star',
-] as const
+const markerShapes = ['circle', 'square', 'triangle', 'diamond', 'cross', 'wedge', 'star'] as const
 export type MarkerShape = (typeof markerShapes)[number]
 
 export const getWorkerShape = (rank: number): MarkerShape =>

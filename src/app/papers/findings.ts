@@ -6,7 +6,7 @@
 import type { StoredConfig } from '../../engine/index.ts'
 
 /** A mean over seeds. `interval` is its 95 % confidence interval, which one seed does not have. */
-export interface SeedStatistics {
+interface SeedStatistics {
   mean: number
   interval: [low: number, high: number] | null
   seeds: number

@@ -1,3 +1,2 @@
 export { formatLanAnnouncement } from './announcement.ts'
-export { loadOrCreateCertificate } from './certificate.ts'
-export { LanError, listLanAddresses, listOwnHostNames, prepareLan } from './lan.ts'
+export { listLanAddresses, listOwnHostNames, prepareLan } from './lan.ts'

@@ -38,7 +38,7 @@ export type HostEvent =
   /** Comes regularly, and whenever a tab has reported, come or gone. */
   | { type: 'check'; observation: Observation }
 
-export type HostEffect =
+type HostEffect =
   /** Write this status into the room's plan, which all tabs follow. */
   | { type: 'publish'; status: RunStatus }
   /** Tell whoever has asked why that is not possible. */

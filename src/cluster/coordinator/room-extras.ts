@@ -30,7 +30,7 @@ export interface RoomExtraFields {
   hasDataFor?(settings: DataChoice, about: About): boolean
 }
 
-export interface Fields<Whole> {
+interface Fields<Whole> {
   schema: z.ZodType<Partial<Whole>>
   /** The default values, which also replace invalid ones. */
   initial: Partial<Whole>

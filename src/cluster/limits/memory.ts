@@ -22,7 +22,7 @@ import {
 import { listGatherSteps } from '../../p2p/index.ts'
 
 /** Bytes that a simulation on the CPU needs. */
-export interface MemoryNeeds {
+interface MemoryNeeds {
   totalBytes: number
   /** The largest use of WebAssembly memory in one thread. */
   wasmBytes: number

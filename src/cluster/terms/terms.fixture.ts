@@ -4,7 +4,7 @@ import { type MetricEvent, parseRunConfig, type RunConfigInput } from '../../eng
 import { backend, facts, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
 import { stepEvent } from '../results/events.fixture.ts'
 
-export const BATCHES_PER_PASS = 5
+const BATCHES_PER_PASS = 5
 
 export const createImageConfig = (settings: RunConfigInput = {}) =>
   parseRunConfig({

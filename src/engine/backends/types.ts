@@ -184,7 +184,7 @@ export const backendNames = [
   'cpu',
 ] as const
 
-export interface PrepareOptions {
+interface PrepareOptions {
   /** the number of examples that will be evaluated; by default a batch */
   evaluated?: number
   /** how the run will train once BatchNorm is frozen, which needs a plan of its own */

@@ -73,7 +73,7 @@ export interface HuggingFaceVersion {
 }
 
 /** How to recognize the official order of the training images. */
-export interface OfficialOrder {
+interface OfficialOrder {
   /** The hash of each training file's labels, one byte for each image. */
   labelsSha256: string[]
   /** The `orderChecksum` that a run reports for a complete copy in this order. */

@@ -68,13 +68,13 @@ export interface PartitionOptions {
 }
 
 export const dirichletGroupNames = ['balanced', 'tens'] as const
-export type DirichletGroups = (typeof dirichletGroupNames)[number]
+type DirichletGroups = (typeof dirichletGroupNames)[number]
 
 /**
  * The number of workers among which one Dirichlet draw divides a class ("auxiliary workers" in the
  * code of Lin et al. 2021).
  */
-export const DIRICHLET_GROUP_SIZE = 10
+const DIRICHLET_GROUP_SIZE = 10
 const MAX_TRIES = 10_000
 /**
  * The most random numbers that `dirichlet-uneven` draws before it gives up. Drawing blocks the

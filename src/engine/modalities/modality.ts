@@ -64,7 +64,7 @@ export interface UserData {
  * Features that not every modality supports. Each is null where it is supported, and otherwise the
  * reason why not.
  */
-export type UnsupportedReasons = Record<
+type UnsupportedReasons = Record<
   'onnx' | 'labelFlip' | 'featureSkew' | 'backbone' | 'pixelSettings',
   string | null
 >

@@ -6,16 +6,7 @@
  */
 
 /** `above` is 1 where a > b, and 0 elsewhere. `overRoot` is a / sqrt(b). */
-export const binaryOperations = [
-  'add',
-  'sub',
-  'mul',
-  'div',
-  'min',
-  'max',
-  'above',
-  'overRoot',
-] as const
+const binaryOperations = ['add', 'sub', 'mul', 'div', 'min', 'max', 'above', 'overRoot'] as const
 export type BinaryOperation = (typeof binaryOperations)[number]
 
 export type Arithmetic<T> = Record<BinaryOperation, (a: T | number, b: T | number) => T> & {
@@ -64,7 +55,7 @@ const MIN_RADICAND = 1e-24 // the square of that bound
  * The `value` of each function and its derivative, `slope`. At a kink, the derivative is that of
  * PyTorch.
  */
-export const activations = {
+const activations = {
   relu6: { value: (m, x) => clamp(m, x, 0, 6), slope: (m, x) => indicatorBetween(m, x, 0, 6) },
   'leaky-relu': {
     value: (m, x, [slope]) => m.add(m.max(x, 0), m.mul(m.min(x, 0), slope)),

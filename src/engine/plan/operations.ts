@@ -27,7 +27,7 @@ export interface Region {
 }
 
 /** [batch, height, width, channels] */
-export interface SpatialShape {
+interface SpatialShape {
   batch: number
   height: number
   width: number
@@ -38,7 +38,7 @@ export interface SpatialShape {
  * The size (`kernel`) and movement of a sliding window along one axis of an image. `pad` is the
  * padding in front; that behind follows from the size of the output.
  */
-export interface WindowAxis {
+interface WindowAxis {
   kernel: number
   stride: number
   pad: number
@@ -91,13 +91,13 @@ export interface ChannelShape {
 }
 
 /** [batch, rows, columns] */
-export interface RowShape {
+interface RowShape {
   batch: number
   rows: number
   columns: number
 }
 
-export interface AttentionShape {
+interface AttentionShape {
   batch: number
   tokens: number
   width: number

@@ -49,10 +49,7 @@ export interface WrittenLayer {
 }
 
 /** Writes the forward operations of a layer. */
-export type Rule<L extends Layer> = (
-  writer: PlanWriter,
-  placedLayer: PlacedLayer<L>,
-) => WrittenLayer
+type Rule<L extends Layer> = (writer: PlanWriter, placedLayer: PlacedLayer<L>) => WrittenLayer
 
 type LayerOf<K extends Layer['op']> = Extract<Layer, { op: K }>
 

@@ -30,7 +30,7 @@ export interface DeviceObjects {
   usable(): boolean
 }
 
-export interface CalibrationOptions {
+interface CalibrationOptions {
   /** Uses only this worker's examples, and sends nothing. */
   isLocal?: boolean
   maxExamples?: number

@@ -41,8 +41,8 @@ export interface ScoringParts {
  * The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and
  * how many were not.
  */
-export const CORRECT_COLUMN = 0
-export const WRONG_COLUMN = 1
+const CORRECT_COLUMN = 0
+const WRONG_COLUMN = 1
 
 /**
  * A model's predictions for some images, their confusion matrix as in JointPredictions, and the sum

@@ -46,7 +46,7 @@ export function findReasonAgainstSketches(config: RunConfig): string | null {
  * The steps after which sketches are reported: the first two, and then ends of rounds that lie ever
  * further apart.
  */
-export function listSketchedSteps(config: RunConfig, parameterCount: number): number[] {
+function listSketchedSteps(config: RunConfig, parameterCount: number): number[] {
   const affordableReportCount = Math.min(
     MAX_REPORTS,
     MAX_REPORTS_OF_ALL_WORKERS / config.workers,

@@ -9,7 +9,7 @@ import { ICE_SERVER_SYNTAX, parseIceServer } from './ice.ts'
 import { type LabSettings, PEER_SERVER_SYNTAX, parsePeerServerLocation } from './lab-settings.ts'
 
 /** Address of the PeerServer. */
-export interface PeerServerAddress {
+interface PeerServerAddress {
   host: string
   port: number
   path: string

@@ -56,7 +56,7 @@ export interface Channel<Value> {
 }
 
 /** The largest size of a value's JSON. With its envelope, this fits into a control message. */
-export const MAX_CHANNEL_VALUE_BYTES = 480_000
+const MAX_CHANNEL_VALUE_BYTES = 480_000
 /** The rate limit in bytes, for all channels of a tab together. */
 const BYTE_LIMITS = { perSecond: 250_000, burst: 2_000_000 }
 /** A smaller value still counts this much against the limit, because each is work for every tab. */

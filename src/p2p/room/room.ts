@@ -95,7 +95,7 @@ export interface MeasuredLink extends RoomLink {
 }
 
 /** Thrown when this page uses the room in a way that is not allowed. */
-export class RoomError extends Error {
+class RoomError extends Error {
   readonly kind = 'room'
 }
 

@@ -63,8 +63,7 @@ export const PullArrows = ({ workers }: { workers: readonly DrawnPull[] }) => (
   </g>
 )
 
-export const formatDegrees = (angle: number | null) =>
-  angle === null ? '–' : `${angle.toFixed(0)}°`
+const formatDegrees = (angle: number | null) => (angle === null ? '–' : `${angle.toFixed(0)}°`)
 
 /**
  * The legend of the arrows, with the angles between them before the projection onto the plane. It

@@ -124,7 +124,7 @@ function checkLabels(dataset: CifarFormat, file: NamedBytes, recordCount: number
     }
 }
 
-export const readCifarLabel = (dataset: CifarFormat, file: NamedBytes, record: number) =>
+const readCifarLabel = (dataset: CifarFormat, file: NamedBytes, record: number) =>
   file.bytes[record * countRecordBytes(dataset) + dataset.labelOffset]
 
 /**

@@ -24,7 +24,7 @@ export type PickleValue =
   | PickledGlobal
   | PickledCall
 
-export class PickledGlobal {
+class PickledGlobal {
   /** @param name with its module, such as `numpy.dtype` */
   constructor(readonly name: string) {}
 }

@@ -327,7 +327,7 @@ function getCifarRunLength(
 }
 
 /** Returns the family of the run's optimizer. SGD counts as `momentum` if the algorithm adds that. */
-export function getOptimizerFamily(run: RunConfig): OptimizerFamily {
+function getOptimizerFamily(run: RunConfig): OptimizerFamily {
   const { family } = optimizers[getEffectiveOptimizer(run).id]
   return family === 'sgd' && !findAlgorithm(run.algorithm.id)?.lacksMomentum ? 'momentum' : family
 }

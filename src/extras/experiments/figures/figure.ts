@@ -15,7 +15,7 @@ import { measureText } from './font.ts'
  * who are color-blind. Lengths are in points.
  */
 
-export interface FigurePoint {
+interface FigurePoint {
   x: number
   y: number
   /** the ends of the band around the line */
@@ -25,7 +25,7 @@ export interface FigurePoint {
   label?: string
 }
 
-export interface FigureLine {
+interface FigureLine {
   name: string
   points: readonly FigurePoint[]
 }

@@ -150,7 +150,7 @@ export function withBytesPerWorker<Row extends Method<RunRecord>>(methods: Row[]
 }
 
 /** Returns the settings of a row's first run; null if the sweep's summary does not have them. */
-export function readRowConfig({ config }: SweepSummary['table'][number]): RunConfig | null {
+function readRowConfig({ config }: SweepSummary['table'][number]): RunConfig | null {
   try {
     return config ? readPastConfig(config) : null
   } catch {

@@ -20,7 +20,7 @@ const noRecords: Records = new Map()
  * Returns the candidates that get a trial, and the best of them: null before all trials are over,
  * or if all have failed.
  */
-export function evaluateTuning(
+function evaluateTuning(
   { candidates, targetLoss }: PlannedRow,
   records = noRecords,
 ): { triedCandidates: TuningCandidate[]; bestCandidate: TuningCandidate | null } {

@@ -7,7 +7,7 @@ import type { CompiledBackendName, KernelTime, ModelName } from '../../../engine
 import type { BenchHost } from './hosts.ts'
 
 /** Measurements of one kernel in a training step. */
-export interface KernelRow extends KernelTime {
+interface KernelRow extends KernelTime {
   model: ModelName
   batch: number
   /** `gflops` divided by the device's peak, or null if `gflops` is null. */

@@ -66,7 +66,7 @@ export interface EngineSpeed {
 }
 
 /** The bottlenecks of a model's training step on the first engine. */
-export interface StepBottlenecks {
+interface StepBottlenecks {
   /** The speed of convolutions and matrix products, as a share of `peakGflops`. */
   shareOfPeak: number
   /**
@@ -78,7 +78,7 @@ export interface StepBottlenecks {
   slowest: (Pick<KernelTime, 'kernel' | 'size'> & { share: number })[]
 }
 
-export interface ModelSpeed {
+interface ModelSpeed {
   model: ModelName
   engines: EngineSpeed[]
   /** The bottlenecks; null until the step has been profiled. */

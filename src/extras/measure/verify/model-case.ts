@@ -299,7 +299,7 @@ const numbersSchema = z.array(z.number())
  * `manifest.json` of format `model-case/1`: a model, weights, a batch, and what PyTorch computes
  * from them.
  */
-export const manifestSchema = z.object({
+const manifestSchema = z.object({
   format: z.literal('model-case/1'),
   model: z.string(),
   classes: z.int(),
@@ -339,6 +339,6 @@ export const manifestSchema = z.object({
   }),
 })
 
-export type ModelCaseManifest = z.infer<typeof manifestSchema>
+type ModelCaseManifest = z.infer<typeof manifestSchema>
 /** Learning rate, momentum, weight decay and number of steps. */
-export type SgdSettings = z.infer<typeof sgdSchema>
+type SgdSettings = z.infer<typeof sgdSchema>

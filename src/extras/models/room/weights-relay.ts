@@ -52,7 +52,7 @@ const requestSchema = z.object({
 const readWeightsHash = ({ parent }: Pick<RunConfig, 'parent'>) =>
   parseProvenance(parent)?.from?.sha256
 
-export class WeightsRelay {
+class WeightsRelay {
   /** The last weights that this tab has started a run with, or has received. */
   cachedWeights: ImportedWeights | null = null
   /** The state of the transfer for the run that is being prepared. */

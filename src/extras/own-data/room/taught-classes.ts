@@ -20,7 +20,7 @@ export const MAX_TAUGHT_CLASSES = 64
  * The key of a class is its original name. Images are stored under it, so they stay with the class
  * when it is renamed.
  */
-export const classKeySchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
+const classKeySchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
 const taughtClassSchema = z.object({
   key: classKeySchema,
@@ -58,7 +58,7 @@ export function checkClassName(typedName: string): string | null {
  * Renames the class with this key, or adds it at the end. Returns the new list, or an error
  * message.
  */
-export function addOrRenameClass(
+function addOrRenameClass(
   classes: readonly TaughtClass[],
   key: string,
   typedName: string,

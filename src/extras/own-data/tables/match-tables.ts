@@ -44,7 +44,7 @@ const selectedColumnSchema = z.union([
 ])
 
 /** The target (`label`) and the feature columns of a run, before their scales are known. */
-export const columnSelectionSchema = z.object({
+const columnSelectionSchema = z.object({
   version: z.literal(2).optional(),
   label: selectedColumnSchema,
   columns: z.array(selectedColumnSchema).max(MAX_COLUMNS),

@@ -12,7 +12,7 @@ import type { RunRecord } from '../../sweep/tuning.ts'
 import type { RowSelector, SpeedupTest, Verdict } from './claim.ts'
 
 /** The parallel efficiency, which is speedup divided by workers, from which the claim holds. */
-export const MIN_EFFICIENCY = 0.5
+const MIN_EFFICIENCY = 0.5
 
 export interface MeasuredSpeedup {
   test: SpeedupTest

@@ -74,7 +74,7 @@ export function evaluateClaim(claim: Claim, results: Results): ClaimResults {
  * Compares runs with the same seed. They have the same data, shards and starting weights, so much
  * of the randomness cancels out.
  */
-export function computePairedDifference(
+function computePairedDifference(
   { plus, minus, localModelsAt }: Pick<Comparison, 'plus' | 'minus' | 'localModelsAt'>,
   runs: readonly Run[],
 ): Difference {
@@ -105,7 +105,7 @@ const CHANCE_PERCENT = 10
  * Returns the accuracies of a row in per cent, by seed.
  * @param localModelsAt reads the mean of the local models at this step, and not the averaged model
  */
-export function readAccuracies(runs: readonly Run[], row: RowSelector, localModelsAt?: number) {
+function readAccuracies(runs: readonly Run[], row: RowSelector, localModelsAt?: number) {
   const accuracies = new Map<unknown, number>()
   for (const { purpose, settings, diverged, accuracy, curve } of runs) {
     if (purpose !== 'result' || !matchesRow(settings, row)) continue

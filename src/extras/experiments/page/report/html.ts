@@ -1,7 +1,7 @@
 import { escapeText } from '../../figures/drawing.ts'
 
 /** The report's style sheet: light colors, for screens and for paper. */
-export const REPORT_STYLE = `
+const REPORT_STYLE = `
 body { max-width: 1180px; margin: 24px auto; padding: 0 16px; background: #fff; color: #1d2129; font: 14px/1.45 system-ui, -apple-system, "Segoe UI", Roboto, Helvetica, Arial, sans-serif; font-variant-numeric: tabular-nums; }
 h1 { margin: 0; font-size: 22px; overflow-wrap: anywhere; }
 h2 { margin: 28px 0 8px; font-size: 16px; }

@@ -21,7 +21,7 @@ import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { estimatePairedDifference } from '../../sweep/table.ts'
 import { findCommonTarget } from '../../table/columns.ts'
 
-export type SweepRow = SweepSummary['table'][number]
+type SweepRow = SweepSummary['table'][number]
 
 /**
  * A row of the table with its curve. `rank` is the row's position in the file, which identifies it
@@ -104,7 +104,7 @@ function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark |
   return x > 0 ? { x, color } : null
 }
 
-export const getRowScore = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
+const getRowScore = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
 
 /**
  * Sorts the rows that have results, the best first. Control rows (IID, centralized, no

@@ -9,7 +9,7 @@ import { getErrorMessage } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
 import { startThread } from '../threads.ts'
 
-export type BackboneState =
+type BackboneState =
   /** `unasked` means that nothing has needed the backbone yet */
   | { phase: 'unasked' | 'ready' }
   /** `totalBytes` is 0 until a download begins */

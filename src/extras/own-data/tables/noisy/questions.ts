@@ -14,7 +14,7 @@ export interface Owner {
   random: Pick<RandomSource, 'uniform'>
 }
 
-export type Question =
+type Question =
   /** Everybody gets each owner's answer. The schema checks those that come from other tabs. */
   | { type: 'gather'; schema: z.ZodType; answer(owner: Owner): unknown }
   /** Everybody gets the sums of the owners' integers, which secure aggregation can compute. */
