@@ -3,6 +3,9 @@
  * mDNS names, which cannot be resolved where multicast is blocked. They do reveal an address that a
  * STUN server has seen, and this one sees 127.0.0.1. It ignores a request's attributes, so it never
  * answers with error 420 as section 6.3.1 would have it. Browsers send none that need it.
+ *
+ * Firefox ignores a STUN server on loopback, and pages behind a tunnel or a container's published
+ * port cannot reach it.
  */
 
 import { createSocket, type RemoteInfo } from 'node:dgram'
