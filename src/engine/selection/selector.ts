@@ -91,6 +91,8 @@ export class BackendSelector {
     { preferInt16 }: Preference = {},
   ): Promise<BackendChoice> {
     const choice = await (this.options.chooseBackend ?? chooseBackend)(requested)
+    // On ARM, integer products need as many instructions as floats. The choice ignores the CPU's
+    // architecture all the same, because results would otherwise differ between machines.
     return requested === 'auto' && choice.name === 'simd' && preferInt16 && !this.options.keepsSimd
       ? { ...choice, name: 'int16' }
       : choice

@@ -1,7 +1,8 @@
 /*
  * Turns the operations of a plan into kernels. Every operation has kernels in which each thread
  * works alone, which run everywhere. Some also have faster ones for hardware, whose threads share
- * workgroup memory.
+ * workgroup memory. None uses Winograd's method, which needs more than the 128 registers of Apple's
+ * chips.
  */
 
 import { listLayerParameters } from '../../../models/groups.ts'
