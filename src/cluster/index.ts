@@ -22,6 +22,7 @@ export { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from './checkpoin
 export { ZipWriter } from './checkpoint/zip.ts'
 export { RunCoordinator } from './coordinator/coordinator.ts'
 export type { CoordinatorState } from './coordinator/coordinator-state.ts'
+export { PartTransfer } from './coordinator/part-transfer.ts'
 export {
   type About,
   type Assignment,

@@ -44,13 +44,13 @@ export {
   roomCodeSyllables,
 } from './room/room-codes.ts'
 export { deriveRoomKey } from './room/room-key.ts'
-
 export type { RoomState, TabInRoom } from './room/room-state.ts'
 export {
   type ChannelMeasurement,
   offlineSignaling,
   type SignalingServer,
 } from './room/signaling.ts'
+export type { DataKind } from './wire/chunks.ts'
 export { crc32 } from './wire/crc32.ts'
 export { fromFloat16, toFloat16 } from './wire/float16.ts'
 export { DEFAULT_FRAME_BYTES, MAX_MESSAGE_BYTES } from './wire/frame-layout.ts'

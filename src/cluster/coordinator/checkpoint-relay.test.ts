@@ -20,16 +20,27 @@ it.each(['none', 'secure-aggregation', 'dp'] as const)(
     const [host, other] = pages
     await Promise.all([host.coordinator.start(run), world.settle()])
     await world.allReady(pages)
-    vi.useRealTimers()
     const sendData = vi.spyOn(other.room, 'sendData')
     const report = () => other.coordinator.onWorkerEvent({ type: 'saved', run: other.run, workers })
 
     const own = other.coordinator.saveOwn()
     report()
     expect(await own).toBe(workers[0])
+
+    // A modified host orders a save, which its own `save` would refuse.
+    await Promise.all([host.coordinator.pause(), world.settle()])
+    for (const page of pages) page.trainToLimit()
+    await world.settle()
+    host.coordinator.setSaving({ isSaving: true })
+    await world.settle()
     report()
     // Packing takes as long here as it would there.
-    for (const worker of workers) await packWorker(worker)
+    let isPacked = false
+    void packWorker(workers[0]).then(() => {
+      isPacked = true
+    })
+    await until(() => isPacked)
+    await world.settle()
     expect(sendData).toHaveBeenCalledTimes(id === 'none' ? 1 : 0)
     if (id !== 'none')
       await expect(host.coordinator.save(async () => {})).rejects.toThrow('stays on its device')

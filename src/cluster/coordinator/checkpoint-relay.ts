@@ -1,7 +1,7 @@
 /*
  * Saves and opens a run that trains in many tabs. To save it, the host (the tab that coordinates
  * the room) collects the state of every worker, and writes them into one file. To open such a file,
- * the host sends each state to the tab that continues that worker. A state travels as a checkpoint
+ * the tab that continues a worker gets its state from the host. A state travels as a checkpoint
  * file with a single worker. The *roster* lists the tabs that train now.
  */
 
@@ -10,22 +10,30 @@ import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
 import { concatenateBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { CoordinatorState } from './coordinator-state.ts'
-import { readRoomPlan } from './plan.ts'
+import { type Offer, PartTransfer } from './part-transfer.ts'
+import { type RunStatus, readRoomPlan } from './plan.ts'
 import { type Run, RunRefused } from './run.ts'
 
 /** A save fails after this time without any progress. It is long enough for the slowest round. */
 const SILENCE_TIMEOUT_MS = 180_000
 
-/**
- * Returns the size in bytes of a serialized worker state.
- * @throws RunRefused if it does not fit into a message
- */
-function checkPackedSize(pieces: Uint8Array[]): number {
+/** @throws RunRefused if the state is too large for a transfer */
+async function packState(workerState: SimulatedWorkerState, runId?: string): Promise<Uint8Array> {
+  const pieces = await packWorker(workerState, runId)
   const bytes = sum(pieces.map(({ length }) => length))
-  if (bytes <= MAX_MESSAGE_BYTES) return bytes
+  if (bytes <= MAX_MESSAGE_BYTES) return concatenateBytes(pieces, bytes)
   throw new RunRefused(
     `A worker takes ${bytes} bytes here; at most ${MAX_MESSAGE_BYTES} can go from tab to tab. Simulated runs and lab run have no such limit.`,
   )
+}
+
+/**
+ * Returns the name under which states travel now: during a save, and while a run from a checkpoint
+ * is prepared. It has the step of the pause, so that no later save gets an earlier state.
+ */
+function nameStates(run: RunStatus | null): string | null {
+  if (run?.saving) return `${run.run} at ${run.until}`
+  return run?.phase === 'preparing' && run.restored && !run.weightsFrom ? run.run : null
 }
 
 /** What the relay needs of this tab's `RunCoordinator`. */
@@ -46,26 +54,35 @@ export class CheckpointRelay {
   /** On the host: the states that have arrived for the current save. */
   private readonly receivedStates = new Map<PeerId, SimulatedWorkerState>()
   /** Null while the host waits for nothing. */
-  private pendingWait: { check(): void; onProgress(): void; refuse(reason: string): void } | null =
-    null
+  private pendingWait: { check(): void; onProgress(): void } | null = null
   private readonly ownStateWaiters: ((workerState: SimulatedWorkerState | null) => void)[] = []
+  /** The packed states that other tabs may get from this one, and their name (`nameStates`). */
+  private offers: { item: string; statesByTab: Map<PeerId, Uint8Array> } | null = null
+  private readonly transfer: PartTransfer
 
   constructor(
     private readonly room: Room,
     private readonly coordinator: RunControls,
   ) {
-    room.setReceiver('worker', {
-      allowedBytes: (from) => (this.expectsStateFrom(from) ? MAX_MESSAGE_BYTES : 0),
-      onArrival: (from, message) => void this.receiveState(from, message),
+    this.transfer = new PartTransfer(room, 'worker', {
+      listWanted: () => this.listWantedStates(),
+      findOffer: (to, item) => this.findOffer(to, item),
       onProgress: (from, fraction) =>
         room.isHost
           ? this.pendingWait?.onProgress()
           : coordinator.onTransferProgress(from, 'checkpoint', fraction),
-      onRefused: (_, reason) =>
-        this.pendingWait?.refuse(
-          `The run was not saved: ${reason}. Simulated runs and lab run have no such limit.`,
-        ),
+      onArrival: (from, bytes) => void this.receiveState(from, bytes),
     })
+  }
+
+  /** Called when the room has changed. */
+  update(): void {
+    if (this.offers?.item !== this.nameCurrentStates()) this.offers = null
+    this.transfer.update()
+  }
+
+  tick(): void {
+    this.transfer.requestIfDue()
   }
 
   /**
@@ -96,7 +113,7 @@ export class CheckpointRelay {
       const { selfId } = this.room
       if (roster.members.length > 1 && roster.members.includes(selfId)) {
         await this.waitFor(() => this.receivedStates.has(selfId))
-        checkPackedSize(await packWorker(this.receivedStates.get(selfId) as SimulatedWorkerState))
+        await packState(this.receivedStates.get(selfId) as SimulatedWorkerState)
       }
       await this.waitFor(() => roster.members.every((id) => this.receivedStates.has(id)))
       const states = roster.members.flatMap((id) => this.receivedStates.get(id) ?? [])
@@ -123,30 +140,32 @@ export class CheckpointRelay {
     const { roster } = this.coordinator.getState()
     for (const [rank, id] of roster?.members.entries() ?? [])
       if (id === this.room.selfId) this.coordinator.restoreOwn(workerStates[rank])
-      else await this.sendState(id, workerStates[rank])
+      else await this.offerState(id, workerStates[rank])
   }
 
-  /**
-   * Whether this tab accepts a state from that one now. The host accepts one from each worker of a
-   * run that it is saving. A worker accepts one from the host while it prepares a run that is
-   * `restored` from a file.
-   */
-  private expectsStateFrom(from: PeerId): boolean {
+  private nameCurrentStates(): string | null {
+    return nameStates(readRoomPlan(this.room.getState()).run)
+  }
+
+  /** During a save, the host wants every worker's state. Otherwise, a worker wants the host's. */
+  private listWantedStates() {
     const state = this.room.getState()
+    const { hostId, selfId } = state
     const { run } = readRoomPlan(state)
-    if (!run) return false
+    const item = nameStates(run)
+    if (!run || !item || !hostId) return []
     const { members } = run.roster
     if (this.room.isHost)
-      return run.saving && members.includes(from) && !this.receivedStates.has(from)
-    return (
-      from === state.hostId &&
-      run.phase === 'preparing' &&
-      run.restored &&
-      members.includes(state.selfId)
-    )
+      return run.saving ? members.flatMap((from) => (from === selfId ? [] : { from, item })) : []
+    return !run.saving && members.includes(selfId) ? [{ from: hostId, item }] : []
   }
 
-  private async receiveState(from: PeerId, message: ArrayBuffer): Promise<void> {
+  private findOffer(to: PeerId, item: string): Offer | null {
+    const bytes = this.offers?.item === item && this.offers.statesByTab.get(to)
+    return bytes ? { bytes } : null
+  }
+
+  private async receiveState(from: PeerId, message: Uint8Array<ArrayBuffer>): Promise<void> {
     try {
       const { run, workers: workerStates } = await readCheckpoint(new Blob([message]))
       if (run !== this.coordinator.getState().run?.id) return
@@ -172,7 +191,7 @@ export class CheckpointRelay {
     if (localWaiter) return localWaiter(workerState)
     if (!workerState || !hostId) return
     if (hostId === selfId) return this.addArrivedState(selfId, workerState)
-    if (this.coordinator.maySendState()) await this.sendState(hostId, workerState)
+    if (this.coordinator.maySendState()) await this.offerState(hostId, workerState)
   }
 
   private addArrivedState(from: PeerId, workerState: SimulatedWorkerState): void {
@@ -180,10 +199,13 @@ export class CheckpointRelay {
     this.pendingWait?.check()
   }
 
-  private async sendState(to: PeerId, workerState: SimulatedWorkerState): Promise<void> {
-    const { run } = this.coordinator.getState()
-    const pieces = await packWorker(workerState, run?.id)
-    this.room.sendData(to, 'worker', concatenateBytes(pieces, checkPackedSize(pieces)).buffer)
+  private async offerState(to: PeerId, workerState: SimulatedWorkerState): Promise<void> {
+    const item = this.nameCurrentStates()
+    if (!item) return
+    if (this.offers?.item !== item) this.offers = { item, statesByTab: new Map() }
+    const { statesByTab } = this.offers
+    statesByTab.set(to, await packState(workerState, this.coordinator.getState().run?.id))
+    this.update()
   }
 
   /**
@@ -220,7 +242,7 @@ export class CheckpointRelay {
         )
       }
       const unsubscribe = this.coordinator.subscribe(check)
-      this.pendingWait = { check, onProgress, refuse }
+      this.pendingWait = { check, onProgress }
       onProgress()
       check()
     })

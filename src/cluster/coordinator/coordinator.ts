@@ -392,7 +392,8 @@ export class RunCoordinator implements Run {
     this.publishProgressIfDue()
     this.metrics.send()
     if (this.room.isHost) this.metrics.updateNewcomers()
-    this.history.flush()
+    this.history.tick()
+    this.checkpoints.tick()
     for (const listener of this.tickListeners) listener()
     this.worker.check()
     this.host.check()
@@ -415,13 +416,6 @@ export class RunCoordinator implements Run {
         return this.requests.onAnswer(message.id, message.error)
       case 'metrics':
         return this.metrics.receive(from, message.run, message.events)
-      case 'askHistory':
-        return this.history.answer(from, message.run)
-      case 'history': {
-        const isValid = this.history.receive(from, message)
-        if (!isValid) this.room.banPeer(from, 'it sent metrics that cannot be')
-        return
-      }
       default:
         message satisfies never
     }
@@ -463,6 +457,7 @@ export class RunCoordinator implements Run {
     this.worker.check()
     this.host.check()
     this.publishState()
+    this.checkpoints.update()
   }
 
   private publishState(): void {

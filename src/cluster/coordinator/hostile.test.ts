@@ -219,13 +219,6 @@ it('a page with a newer version of the lab stays, and what only that version kno
     { type: 'battery', rank, step: 1, level: 0.5 },
   ]
   await say({ type: 'metrics', run: host.run, events: newer, sentAt: 12 })
-  await say({
-    type: 'history',
-    run: host.run,
-    fields: ['type', 'rank'],
-    rows: [['battery', rank]],
-    last: true,
-  })
   await say({ type: 'wave', to: 'all' })
   await say({ type: 'ask', id: 1, ask: { type: 'fastForward', steps: 5 } })
   await forger.send(host.room, {

@@ -265,19 +265,6 @@ const messageSchema = z.discriminatedUnion('type', [
     run: z.string().max(64),
     events: z.array(z.unknown()).max(5_000),
   }),
-  /** From a tab that has missed the beginning of the run. */
-  z.object({ type: z.literal('askHistory'), run: z.string().max(64) }),
-  /**
-   * Events of one type, with the names of their fields only once. `last` marks the end of the
-   * answer.
-   */
-  z.object({
-    type: z.literal('history'),
-    run: z.string().max(64),
-    fields: z.array(z.string().max(60)).max(100),
-    rows: z.array(z.array(z.unknown()).max(100)).max(1_000),
-    last: z.boolean(),
-  }),
 ])
 
 export type RunPhase = (typeof phases)[number]

@@ -1,10 +1,11 @@
 // @module-tag long
 
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import type { MetricEvent } from '../../engine/index.ts'
 import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { freshWorld } from './coordinator-world.fixture.ts'
-import { RunHistory, splitHistory } from './history-relay.ts'
+import { decodeHistory, encodeHistory } from './history-relay.ts'
+import { RunHistory } from './run-history.ts'
 
 const world = freshWorld()
 
@@ -38,33 +39,14 @@ it('keeps no more of a long run than of a short one, from the first step to the 
     expect(steps - (kept.at(-1) ?? 0)).toBeLessThanOrEqual(Math.max(...gaps))
     expect(Math.max(...gaps)).toBeLessThanOrEqual(2 * Math.min(...gaps) + 1)
     expect(stepsOf(events, workers - 1)).toEqual(kept)
-    const parts = splitHistory('a-long-run', events)
-    const sizes = parts.map((part) => JSON.stringify(part).length)
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(600_000)
-    expect(Math.max(...sizes)).toBeLessThan(60_000)
+    expect(encodeHistory(events).length).toBeLessThan(600_000)
   }
-})
-
-it('sends evaluations of many classes in messages of the same size', () => {
-  const classAccuracy = Array.from({ length: 100 }, (_, i) => i / 300)
-  const evaluations = Array.from({ length: 1_000 }, (_, i) =>
-    evaluationEvent(i % 4, 1 + Math.floor(i / 4), {
-      classAccuracy,
-      averagedClassAccuracy: classAccuracy,
-    }),
-  )
-  const parts = splitHistory('cifar100', evaluations)
-  expect(parts.flatMap(({ rows }) => rows)).toHaveLength(1_000)
-  expect(Math.max(...parts.map((part) => JSON.stringify(part).length))).toBeLessThan(60_000)
 })
 
 it('sends a field that only the first step has', () => {
   const datasetCopy = { source: 'a local copy', orderChecksum: 7 }
   const events = [stepEvent(0, 1, { datasetCopy }), stepEvent(0, 2)]
-  const received = splitHistory('a-run', events).flatMap(({ fields, rows }) =>
-    rows.map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]]))),
-  )
-  expect(received).toStrictEqual(events)
+  expect(decodeHistory(encodeHistory(events))).toStrictEqual(events)
 })
 
 it('a tab that comes into a run hears what was measured before, a part at a time', async () => {
@@ -93,6 +75,23 @@ it('so does a host that is loaded anew, from who was host meanwhile', async () =
   const late = await world.comeLate()
   await world.settle(3_000)
   expect(stepsOf(late.earlier, 1)).toEqual([1, 2, 3, 4, 5])
+})
+
+it.each([
+  ['an event of a newer release is ignored', { fields: ['type'], rows: [['battery']] }, 0],
+  ['a step without its fields gets its sender removed', { fields: ['type'], rows: [['step']] }, 1],
+  ['what is no table gets its sender removed', 'steps', 1],
+])('in a history, %s', async (_, table, banCount) => {
+  const [host] = await world.running(2)
+  vi.spyOn(host.coordinator.history, 'answer').mockReturnValue({
+    bytes: new TextEncoder().encode(JSON.stringify([table])),
+  })
+  const late = world.enter()
+  const banPeer = vi.spyOn(late.room, 'banPeer').mockImplementation(() => {})
+  await world.settle(8_000)
+  expect(host.coordinator.history.answer).toHaveBeenCalled()
+  expect(banPeer).toHaveBeenCalledTimes(banCount)
+  expect(late.earlier).toEqual([])
 })
 
 it('who was there from the start asks for nothing', async () => {

@@ -16,10 +16,18 @@ import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 
 /**
  * What a message carries, with its code in the header: control messages of the room, a frame of a
- * training round, a worker's state, a trained model, sums of tables, or a piece of imported
- * weights.
+ * training round, sums of tables, or a part of a worker's state, a trained model, imported weights
+ * or a run's history.
  */
-const kindCodes = { control: 1, frame: 2, worker: 3, model: 4, sums: 5, weights: 6 } as const
+const kindCodes = {
+  control: 1,
+  frame: 2,
+  worker: 3,
+  model: 4,
+  sums: 5,
+  weights: 6,
+  history: 7,
+} as const
 export type TrafficKind = keyof typeof kindCodes
 /** The kinds of binary messages. Each has a receiver of its own (room/transfers.ts). */
 export type DataKind = Exclude<TrafficKind, 'control'>

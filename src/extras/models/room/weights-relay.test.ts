@@ -6,6 +6,7 @@ import {
   freshWorld,
   type Page,
 } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import { PART_HEADER_BYTES } from '../../../cluster/coordinator/part-transfer.ts'
 import { hashWeights } from '../../../cluster/index.ts'
 import { type LayerGraph, parseRunConfig } from '../../../engine/index.ts'
 import { getWeightsRelay } from './weights-relay.ts'
@@ -57,7 +58,9 @@ it.each([0, 2])(
     await start(pages[1], getWeightsRelay(pages[1]).cachedWeights?.values)
     expect(pages.map(startsOf)).toEqual(pages.map(() => [sha256, sha256]))
     const pieces = spies.flatMap(({ mock }) =>
-      mock.calls.map(([, , piece]) => piece.byteLength - 4),
+      mock.calls.flatMap(([, kind, piece]) =>
+        kind === 'weights' ? piece.byteLength - PART_HEADER_BYTES : [],
+      ),
     )
     expect(pieces.reduce((all, bytes) => all + bytes)).toBe(2 * values.byteLength)
   },
@@ -84,7 +87,13 @@ it('no tab gets the weights once their run is over', async () => {
   await start(host)
   await host.coordinator.stop()
   const sendData = vi.spyOn(host.room, 'sendData')
-  other.room.send(host.id, { type: 'askWeights', run: host.run, offset: 0 })
+  other.room.send(host.id, {
+    type: 'askPart',
+    kind: 'weights',
+    item: host.run,
+    download: 0,
+    offset: 0,
+  })
   await world.settle()
   expect(sendData).not.toHaveBeenCalled()
 })

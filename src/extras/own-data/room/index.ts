@@ -57,8 +57,8 @@ const aboutSchema = z.object({
    * images.
    */
   backbone: z.enum(['missing', 'busy', 'ready']),
-  /** Whether the tab has the model of this finished run. */
-  model: z.object({ run: z.string().max(64), has: z.boolean() }).nullable(),
+  /** The id of the finished run whose model the tab has. */
+  modelOfRun: z.string().max(64).nullable(),
 })
 
 const planSchema = z.object({
@@ -95,7 +95,7 @@ export const ownDataInRoom: RoomExtra = {
       asksSums: null,
       largePicturesSeconds: null,
       backbone: 'missing',
-      model: null,
+      modelOfRun: null,
     },
   },
   plan: { schema: planSchema, initial: { classes: [], columns: null } },

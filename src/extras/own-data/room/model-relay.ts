@@ -1,15 +1,15 @@
 /*
  * Relays the model of a finished run on users' own data to the tabs that did not train, including
- * those that join later. Each tab announces whether it has the model, and the host sends it to
- * those that lack it. If the host lacks it, one of the other tabs sends it to the host.
+ * those that join later. They ask the host for it. If the host lacks it, it asks a tab that has
+ * announced that it has the model.
  *
  * In the messages between tabs, the field `run` is the id of a run. A run's `roster` lists the tabs
  * that are its workers.
  */
 
 import {
-  type About,
   createOncePerTab,
+  PartTransfer,
   type RunCoordinator,
   type RunStatus,
   readRoomPlan,
@@ -18,26 +18,25 @@ import {
   writeSafetensors,
 } from '../../../cluster/index.ts'
 import { findUserData, logIgnored, type TrainedModel } from '../../../engine/index.ts'
-import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
+import type { PeerId, Room } from '../../../p2p/index.ts'
 
 export class ModelRelay {
-  private modelFile: { runId: string; file: ArrayBuffer } | null = null
+  private modelFile: { runId: string; file: Uint8Array } | null = null
   private receivedModel: TrainedModel | null = null
   private onModel?: (trainedModel: TrainedModel) => void
-  /** What this tab has last announced: a run's id, and whether it `has` that run's model. */
-  private announcement: About['model'] = null
-  /** Tabs to which the model is on its way, or has been sent. */
-  private readonly servedTabs = new Set<PeerId>()
+  private readonly transfer: PartTransfer
 
   constructor(
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
   ) {
-    room.setReceiver('model', {
-      allowedBytes: (from) => (this.isExpectedSender(from) ? MAX_MESSAGE_BYTES : 0),
+    this.transfer = new PartTransfer(room, 'model', {
+      listWanted: () => this.listWanted(),
+      findOffer: (to, runId) => this.findOffer(to, runId),
       onArrival: (from, file) => this.receive(from, file),
     })
-    room.subscribe(() => this.distribute())
+    room.subscribe(() => this.update())
+    coordinator.onTick(() => this.transfer.requestIfDue())
   }
 
   /**
@@ -57,7 +56,7 @@ export class ModelRelay {
     const { runStatus: status } = this
     if (status?.phase !== 'finished' || status.config.personal !== 'none') return
     if (this.modelFile?.runId !== status.run && status.roster.members.includes(this.room.selfId))
-      this.storeModel(status, writeSafetensors(trainedModel).buffer)
+      this.storeModel(status, writeSafetensors(trainedModel))
   }
 
   /** The room's latest run, if it is one with own data. */
@@ -66,8 +65,8 @@ export class ModelRelay {
     return run && findUserData(run.config) ? run : null
   }
 
-  private getAnnouncement(id: PeerId): About['model'] {
-    return this.coordinator.getState().tabs.get(id)?.model ?? null
+  private hasModel(id: PeerId, runId: string): boolean {
+    return this.coordinator.getState().tabs.get(id)?.modelOfRun === runId
   }
 
   /**
@@ -77,22 +76,29 @@ export class ModelRelay {
   private findSender({ run, roster }: RunStatus): PeerId | undefined {
     const tabs = this.room.getState().tabs.map(({ id }) => id)
     const workers = tabs.filter((id) => roster.members.includes(id))
-    return (workers.length > 0 ? workers : tabs).find(
-      (id) => this.getAnnouncement(id)?.run === run && this.getAnnouncement(id)?.has,
-    )
+    return (workers.length > 0 ? workers : tabs).find((id) => this.hasModel(id, run))
   }
 
-  private isExpectedSender(from: PeerId): boolean {
-    const { runStatus: status, room } = this
-    if (status?.phase !== 'finished' || this.modelFile?.runId === status.run) return false
-    return room.isHost
-      ? status.roster.members.includes(from) || from === this.findSender(status)
-      : from === room.getState().hostId
+  private listWanted() {
+    const { runStatus: status } = this
+    const { hostId, selfId } = this.room.getState()
+    if (status?.phase !== 'finished' || this.modelFile?.runId === status.run) return []
+    // A worker does not ask for the model, because its own training is about to deliver it.
+    if (status.roster.members.includes(selfId)) return []
+    const from = this.room.isHost ? this.findSender(status) : hostId
+    return from ? [{ from, item: status.run }] : []
   }
 
-  private receive(from: PeerId, file: ArrayBuffer): void {
+  private findOffer(to: PeerId, runId: string) {
+    const { runStatus: status, modelFile, room } = this
+    if (status?.run !== runId || modelFile?.runId !== runId) return null
+    const isOnRoute = room.isHost || to === room.getState().hostId
+    return isOnRoute && this.mayReceive(to, status) ? { bytes: modelFile.file } : null
+  }
+
+  private receive(from: PeerId, file: Uint8Array): void {
     try {
-      this.receivedModel = readSafetensors(new Uint8Array(file))
+      this.receivedModel = readSafetensors(file)
     } catch {
       return this.room.banPeer(from, 'it sent a model that makes no sense')
     }
@@ -104,10 +110,20 @@ export class ModelRelay {
     }
   }
 
-  private storeModel({ run }: RunStatus, file: ArrayBuffer): void {
+  private storeModel({ run }: RunStatus, file: Uint8Array): void {
     this.modelFile = { runId: run, file }
-    this.servedTabs.clear()
-    this.distribute()
+    this.coordinator.updateAbout({ modelOfRun: run })
+    this.update()
+  }
+
+  private update(): void {
+    this.transfer.update()
+    const { runStatus: status } = this
+    if (!status || this.modelFile?.runId !== status.run) return
+    // Requests go to the host, but the owner of every worker may have to agree. This asks them.
+    for (const { id } of this.room.getState().tabs)
+      if (!status.roster.members.includes(id) && !this.hasModel(id, status.run))
+        this.mayReceive(id, status)
   }
 
   /**
@@ -128,35 +144,6 @@ export class ModelRelay {
       const about = tabs.get(worker)
       return about !== undefined && !readTerms(about, kind).secureAggregation
     })
-  }
-
-  private distribute(): void {
-    const { runStatus: status, room } = this
-    if (status?.phase !== 'finished') return
-    const { tabs, hostId, selfId } = room.getState()
-    const file = this.modelFile?.runId === status.run ? this.modelFile.file : null
-    // A worker does not ask for the model, because its own training is about to deliver it.
-    if (!file && status.roster.members.includes(selfId)) return
-    if (this.announcement?.run !== status.run || this.announcement.has !== (file !== null)) {
-      this.announcement = { run: status.run, has: file !== null }
-      this.coordinator.updateAbout({ model: this.announcement })
-    }
-    if (!file) return
-    const lacksModel = (id: PeerId) => {
-      const announcement = this.getAnnouncement(id)
-      return announcement?.run === status.run && !announcement.has
-    }
-    const canSendTo = (id: PeerId) =>
-      room.isHost || (id === hostId && this.findSender(status) === selfId)
-    for (const { id } of tabs) {
-      if (lacksModel(id) && !this.mayReceive(id, status)) continue
-      // A transfer is lost when its channel closes, so that tab has to be served again.
-      if (id === selfId || !canSendTo(id) || !room.isConnectedTo([id])) this.servedTabs.delete(id)
-      else if (lacksModel(id) && !this.servedTabs.has(id)) {
-        this.servedTabs.add(id)
-        room.sendData(id, 'model', file.slice(0))
-      }
-    }
   }
 }
 
