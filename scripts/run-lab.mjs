@@ -80,21 +80,24 @@ async function freshBundle() {
   return markAsUsed(bundle)
 }
 
-async function markAsUsed(bundle) {
+export async function markAsUsed(bundle) {
   // This fails for a bundle of another user.
   await utimes(bundle, new Date(), new Date()).catch(() => {})
   return bundle
 }
 
-async function build(bundle) {
-  const bundles = path.dirname(bundle)
-  mkdirSync(bundles, { recursive: true })
+export async function removeUnusedBundles(bundles) {
   for (const name of readdirSync(bundles)) {
     const old = path.join(bundles, name)
     // Another process may have just renamed its temporary folder.
     const stats = statSync(old, { throwIfNoEntry: false })
     if (stats && Date.now() - stats.mtimeMs > KEPT_MS) await remove(old)
   }
+}
+
+async function build(bundle) {
+  mkdirSync(path.dirname(bundle), { recursive: true })
+  await removeUnusedBundles(path.dirname(bundle))
   // Built in a temporary folder and renamed, so that an interrupted build is never loaded.
   const aside = `${bundle}-${process.pid}-${performance.now()}`
   await bundleLab({ outdir: aside, runsIn: bundle, plugins: [mostPackagesExternal] })
