@@ -151,6 +151,41 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
   await page.close()
 })
 
+test('choosing CIFAR-100 on the start page downloads it, and no click trains anything else meanwhile', async ({
+  page,
+  server,
+}) => {
+  const tab = new Tab(page)
+  const status = { fraction: 0.4, message: 'no network', canRequest: true }
+  let state = 'on-demand'
+  await page.route('**/api/datasets', (route) =>
+    route.fulfill({
+      json: {
+        cifar10: { ...status, title: 'CIFAR-10', state: 'preparing' },
+        cifar100: { ...status, title: 'CIFAR-100', state },
+      },
+    }),
+  )
+  await page.route('**/api/datasets/cifar100', (route) => {
+    state = 'preparing'
+    return route.fulfill({ status: 202, json: {} })
+  })
+  await page.goto(server.url)
+  await expect(page.getByText('Getting CIFAR-10: 40 %')).toBeVisible()
+  await button(page, 'Train 4 workers here').click()
+  expect(state).toBe('on-demand')
+
+  await page.getByText('CIFAR-100', { exact: true }).click()
+  await expect(page.getByRole('heading', { name: /^ResNet20 on CIFAR-100/ })).toBeVisible()
+  await expect(page.getByText('Getting CIFAR-100: 40 %')).toBeVisible()
+  await button(page, 'Train 4 workers here').click()
+  state = 'unavailable'
+  await expect(page.getByRole('alert')).toContainText('CIFAR-100 did not arrive')
+  await page.getByText('how to bring a copy').click()
+  await expect(page.getByRole('link', { name: 'cifar-100-binary.tar.gz' })).toBeVisible()
+  expect((await tab.state()).run).toBeNull()
+})
+
 test('a finished run shows its accuracy, and one click trains a control of it, with as many workers, beside its curve', async ({
   openTabs,
 }) => {

@@ -8,7 +8,13 @@ import { allToolsets } from '../setup/packages.mjs'
 await runScript(async () => {
   await setUp({ toolsets: allToolsets, build: true, manual: true })
   const missing = []
-  for (const name of new Set(['cifar10', 'speeches', 'backbone', ...process.argv.slice(2)])) {
+  for (const name of new Set([
+    'cifar10',
+    'cifar100',
+    'speeches',
+    'backbone',
+    ...process.argv.slice(2),
+  ])) {
     const { status } = spawnSync(
       process.execPath,
       [inProject('scripts/lab.mjs'), 'datasets', name],

@@ -113,7 +113,7 @@ export function supportSection(): string {
   ]
   return [
     '## What works together\n\n### Features',
-    'Whether some algorithm takes both features, with eight workers on the complete graph. `--dry-run` checks any other combination, and says why one is refused.',
+    'Whether some algorithm takes both features, with eight workers on the complete graph, and with its default compressor. GMC and DGC take secure aggregation with the compressor `block`. `--dry-run` checks any other combination, and says why one is refused.',
     table(['', ...names.slice(0, -1)], pairs),
     table(['feature', 'algorithms that take it'], ofAlgorithms),
     '### Your own data\n\nEvery kind works on the page, in the commands, the library and sweeps, with secure aggregation and DP-SGD, and is exported as safetensors and as a web page.',

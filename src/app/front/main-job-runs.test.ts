@@ -21,7 +21,7 @@ const first: MainJobChoice = {
 }
 const choices = Object.keys(mainJobTexts.models).flatMap((recipe) =>
   Object.keys(mainJobTexts.algorithms).flatMap((algorithm) =>
-    ['cifar10', 'shapes10'].map(
+    ['cifar10', 'cifar100', 'shapes10'].map(
       (dataset) => ({ ...first, recipe, algorithm, dataset }) as MainJobChoice,
     ),
   ),

@@ -155,6 +155,11 @@ describe('data sets', () => {
     })
   })
 
+  it('offers CIFAR-100 on demand', async () => {
+    const status = await lab.datasetManager.getStatus('cifar100')
+    expect(status).toMatchObject({ state: 'on-demand', canRequest: true })
+  })
+
   it('lets a page ask for CIFAR-10, but not for other downloads', async () => {
     const request = async (name: string) =>
       (await fetch(`${lab.url}api/datasets/${name}`, { method: 'POST' })).status

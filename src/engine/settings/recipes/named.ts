@@ -69,6 +69,35 @@ const resnetRecipeBase = {
   adaptsToWorkers: true,
 } as const
 
+const cifar10Resnet20 = {
+  ...resnetRecipeBase,
+  title: 'CIFAR-10: ResNet20',
+  help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
+  choices: { ...nonIidCifarChoices, model: 'resnet20-bn', epochs: 7, preferInt16: true },
+  // With so few images, half the batch for twice the steps is better, and BatchNorm needs half of
+  // the steps to settle.
+  shortRunTuning: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
+  keepsGlobalBatch: true,
+  // Under strong label skew, gossip every four steps lets the local models drift too far apart.
+  tuningByAlgorithm: {
+    'd-sum': { algorithm: { id: 'd-sum', localSteps: 2 } },
+    'gt-dsum': { algorithm: { id: 'gt-dsum', localSteps: 2 } },
+  },
+  evaluationCount: 7,
+  optionalSettings: { calibrationImages: 512, calibrateEvaluations: true },
+} satisfies NamedRecipe
+
+const cifar10Vit = {
+  title: 'CIFAR-10: ViT',
+  help: 'a ViT on the same shards',
+  choices: { ...nonIidCifarChoices, model: 'vit', epochs: 4 },
+  compression: fourBitCompression,
+  // Bytes are sent for each step, so large batches save them.
+  tuning: { batchSize: 192, learningRate: 0.012 },
+  evaluationCount: 8,
+  adaptsToWorkers: true,
+} satisfies NamedRecipe
+
 export const namedRecipes = {
   usual: {
     title: 'None: the model’s own',
@@ -101,33 +130,8 @@ export const namedRecipes = {
     evaluationCount: 2,
     optionalSettings: { calibrationImages: 128, calibrateEvaluations: true },
   },
-  'cifar10-resnet20': {
-    ...resnetRecipeBase,
-    title: 'CIFAR-10: ResNet20',
-    help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
-    choices: { ...nonIidCifarChoices, model: 'resnet20-bn', epochs: 7, preferInt16: true },
-    // With so few images, half the batch for twice the steps is better, and BatchNorm needs half of
-    // the steps to settle.
-    shortRunTuning: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
-    keepsGlobalBatch: true,
-    // Under strong label skew, gossip every four steps lets the local models drift too far apart.
-    tuningByAlgorithm: {
-      'd-sum': { algorithm: { id: 'd-sum', localSteps: 2 } },
-      'gt-dsum': { algorithm: { id: 'gt-dsum', localSteps: 2 } },
-    },
-    evaluationCount: 7,
-    optionalSettings: { calibrationImages: 512, calibrateEvaluations: true },
-  },
-  'cifar10-vit': {
-    title: 'CIFAR-10: ViT',
-    help: 'a ViT on the same shards',
-    choices: { ...nonIidCifarChoices, model: 'vit', epochs: 4 },
-    compression: fourBitCompression,
-    // Bytes are sent for each step, so large batches save them.
-    tuning: { batchSize: 192, learningRate: 0.012 },
-    evaluationCount: 8,
-    adaptsToWorkers: true,
-  },
+  'cifar10-resnet20': cifar10Resnet20,
+  'cifar10-vit': cifar10Vit,
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',
     help: 'LoRA on a pretrained ViT, which is by far the most accurate',
@@ -143,6 +147,20 @@ export const namedRecipes = {
     compression: twoBitCompression,
     evaluationCount: 3,
     adaptsToWorkers: true,
+  },
+  'cifar100-resnet20': {
+    ...cifar10Resnet20,
+    title: 'CIFAR-100: ResNet20',
+    help: 'ResNet20 on non-IID CIFAR-100',
+    choices: { ...cifar10Resnet20.choices, dataset: 'cifar100' },
+  },
+  'cifar100-vit': {
+    ...cifar10Vit,
+    title: 'CIFAR-100: ViT',
+    help: 'a ViT on non-IID CIFAR-100',
+    choices: { ...cifar10Vit.choices, dataset: 'cifar100' },
+    // With the batches of the full run, the short one would have 26 steps for 100 classes.
+    shortRunTuning: { batchSize: 64, learningRate: 0.008, schedule: 'linear' },
   },
   fast: {
     title: 'Fast CNN',
