@@ -4,51 +4,8 @@ import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { TransientError } from '../../cluster/index.ts'
-import { LabError } from '../../engine/index.ts'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { downloadFromBestSource } from './download-files.ts'
-import { SourceSelector } from './source-selector.ts'
-
-describe('the choice of a source', () => {
-  let nowMs: number
-  let choice: SourceSelector<string>
-  const busy = (retryAfterMs = 0) => new TransientError('dataset', 'HTTP 429', { retryAfterMs })
-  beforeEach(() => {
-    nowMs = 0
-    vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
-    choice = new SourceSelector(['hub', 'official'], (name) => (name === 'hub' ? 100 : 300), 1_000)
-  })
-  afterEach(() => vi.restoreAllMocks())
-
-  it('chooses the source that would finish first, judging by its missing bytes', () => {
-    choice.recordTrial('hub', { bytesPerSecond: 1 })
-    expect(choice.chooseNext()).toBe('official')
-    choice.recordTrial('official', { bytesPerSecond: 2 })
-    expect(choice.chooseNext()).toBe('hub')
-    expect(choice.estimateOthers('hub', true)).toEqual([150])
-  })
-
-  it('retries a failed source with growing pauses, and respects Retry-After', () => {
-    const countSecondsUntilDue = (failure: LabError) => {
-      choice.recordTrial('hub', { failure })
-      const startMs = nowMs
-      while (nowMs - startMs < 1e6 && choice.estimateOthers('official', true)[0]) nowMs += 1_000
-      return (nowMs - startMs) / 1_000
-    }
-    const failures = [busy(), busy(), busy(300_000), new LabError('dataset', 'HTTP 404')]
-    expect(failures.map(countSecondsUntilDue)).toEqual([10, 20, 300, 1_000])
-  })
-
-  it('lets hosts that send nothing time out, instead of alternating between them', () => {
-    expect(choice.estimateOthers('hub', false)).toEqual([undefined])
-    choice.recordTrial('official', { failure: busy() })
-    nowMs = 1e6
-    expect(choice.estimateOthers('hub', false)).toEqual([Number.POSITIVE_INFINITY])
-    choice.recordTrial('hub', { failure: busy() })
-    expect(choice.chooseNext()).toBeUndefined()
-  })
-})
 
 describe('a download with two sources', () => {
   const contents = { hub: randomBytes(200_000), official: randomBytes(300_000) }

@@ -9,7 +9,7 @@ export interface DatasetProgress {
   detail: string
 }
 
-export interface DownloadProgress {
+interface DownloadProgress {
   storedBytes: number
   /** The bytes still to be received. A host without range requests also resends what is stored. */
   awaitedBytes: number

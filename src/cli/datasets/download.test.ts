@@ -7,12 +7,13 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type DownloadTarget, downloadFile } from './download.ts'
-import type { DownloadProgress } from './download-progress.ts'
+import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
+import { downloadOne } from './download.fixture.ts'
 import { diagnoseFailure } from './route.ts'
 
 const content = randomBytes(300_000)
 const sha256 = createHash('sha256').update(content).digest('hex')
+const pauses = skipBackoffPauses()
 let folder: string
 let server: Server
 
@@ -25,7 +26,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-async function from(listener: RequestListener): Promise<DownloadTarget> {
+async function from(listener: RequestListener) {
   server = createServer(listener)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   return {
@@ -39,13 +40,13 @@ async function from(listener: RequestListener): Promise<DownloadTarget> {
 it('downloads and reports progress', async () => {
   const what = await from((_request, response) => response.end(content))
   const seen: number[] = []
-  await downloadFile(what, { onProgress: ({ storedBytes }) => seen.push(storedBytes) })
+  await downloadOne(what, { onProgress: ({ fraction }) => seen.push(fraction) })
   expect(await readFile(what.file)).toEqual(content)
-  expect(seen.at(-1)).toBe(content.length)
+  expect(seen.at(-1)).toBe(1)
   expect(await readdir(folder)).toEqual(['a.tar.gz'])
 })
 
-it('resumes a broken download, both at once and in the next attempt', async () => {
+it('resumes a broken download, both at once and after a pause', async () => {
   const ranges: unknown[] = []
   const what = await from((request, response) => {
     const count = ranges.push(request.headers.range)
@@ -53,35 +54,35 @@ it('resumes a broken download, both at once and in the next attempt', async () =
     else if (count === 2) response.writeHead(503).end()
     else response.writeHead(206).end(content.subarray(100_000))
   })
-  await expect(downloadFile(what)).rejects.toThrow(/HTTP 503/)
-  expect(await readdir(folder)).toEqual(['a.tar.gz.part'])
-  await downloadFile(what)
+  await downloadOne(what)
+  expect(pauses.totalMs).toBe(500)
   expect(await readFile(what.file)).toEqual(content)
   expect(ranges).toEqual(['bytes=0-', 'bytes=100000-', 'bytes=100000-'])
 })
 
-it('gives up a server whose connection breaks again and again', async () => {
+it('pauses when a connection has broken six times', async () => {
   let sent = 0
   const what = await from((_request, response) =>
-    response.writeHead(206).end(content.subarray(sent, ++sent)),
+    response.writeHead(206).end(content.subarray(sent, pauses.totalMs ? undefined : ++sent)),
   )
-  await expect(downloadFile(what)).rejects.toThrow(/broke off at byte 6 /)
+  await downloadOne(what)
+  expect(sent).toBe(6)
 })
 
 it('accepts a complete partial file without a request, and replaces a wrong one', async () => {
   let requests = 0
   const what = await from((_request, response) => response.end(content, () => requests++))
   await writeFile(`${what.file}.part`, content)
-  await downloadFile(what)
+  await downloadOne(what)
   expect(requests).toBe(0)
   await writeFile(`${what.file}.part`, Buffer.alloc(content.length))
-  await downloadFile(what)
+  await downloadOne(what)
   expect(await readFile(what.file)).toEqual(content)
 })
 
 it('removes what has the wrong checksum', async () => {
   const what = await from((_request, response) => response.end(Buffer.alloc(content.length)))
-  await expect(downloadFile(what)).rejects.toThrow(/sha256 of bytes 0 to 300000 is .*expected/)
+  await expect(downloadOne(what)).rejects.toThrow(/sha256 of bytes 0 to 300000 is .*expected/)
   expect(await readdir(folder)).toEqual([])
 })
 
@@ -89,10 +90,10 @@ it('reports a server that is unreachable or lacks the file', async () => {
   const what = await from((_request, response) =>
     response.writeHead(503, { Connection: 'close' }).end(),
   )
-  await expect(downloadFile(what)).rejects.toThrow(/HTTP 503/)
+  await expect(downloadOne(what)).rejects.toThrow(/HTTP 503/)
   server.closeAllConnections()
   await new Promise((resolve) => server.close(resolve))
-  await expect(downloadFile(what)).rejects.toThrow(
+  await expect(downloadOne(what)).rejects.toThrow(
     /127\.0\.0\.1:\d+ cannot be reached \(ECONNREFUSED\)/,
   )
 })
@@ -100,9 +101,9 @@ it('reports a server that is unreachable or lacks the file', async () => {
 it('stops when aborted, and keeps the received bytes', async () => {
   const what = await from((_request, response) => void response.write(content.subarray(0, 50_000)))
   const controller = new AbortController()
-  const onProgress = ({ storedBytes }: DownloadProgress) => storedBytes > 0 && controller.abort()
+  const onProgress = ({ fraction }) => fraction > 0 && controller.abort()
   await expect(
-    downloadFile(what, { onProgress, signal: controller.signal, tickMs: 10 }),
+    downloadOne(what, { onProgress, signal: controller.signal, tickMs: 10 }),
   ).rejects.toThrow(/abort/i)
   expect(await readdir(folder)).toEqual(['a.tar.gz.part'])
 })
@@ -161,7 +162,7 @@ describe('behind a proxy', () => {
         response.writeHead(206).end(content.subarray(asking.headers.range ? 100_000 : 0)),
       )
       await writeFile(`${what.file}.part`, content.subarray(0, 100_000))
-      await downloadFile(what)
+      await downloadOne(what)
       expect(await readFile(what.file)).toEqual(content)
       expect(asked).toEqual([`${what.url} bytes=100000-`])
     },
@@ -172,7 +173,7 @@ describe('behind a proxy', () => {
     async (name) => {
       vi.stubEnv('HTTP_PROXY', proxyHost)
       vi.stubEnv(name, 'example.org, 127.0.0.1')
-      await downloadFile(await from((_request, response) => response.end(content)))
+      await downloadOne(await from((_request, response) => response.end(content)))
       expect(asked).toEqual([])
     },
   )
@@ -183,7 +184,7 @@ describe('behind a proxy', () => {
       vi.stubEnv(name, `http://pupil:pass%20word@${proxyHost}`)
       const what = await from(() => {})
       const { host } = new URL(what.url)
-      await expect(downloadFile({ ...what, url: `https://${host}/a.tar.gz` })).rejects.toThrow(
+      await expect(downloadOne({ ...what, url: `https://${host}/a.tar.gz` })).rejects.toThrow(
         `${host} cannot be reached through the proxy ${proxyHost} (set by ${name}) (HTTP 407: it wants a name and a password`,
       )
       expect(asked).toEqual([
@@ -194,7 +195,7 @@ describe('behind a proxy', () => {
 
   it('names a proxy variable that is not a URL', async () => {
     vi.stubEnv('HTTP_PROXY', 'socks5://me:secret@proxy.example:1080')
-    await expect(downloadFile(await from(() => {}))).rejects.toThrow(
+    await expect(downloadOne(await from(() => {}))).rejects.toThrow(
       'HTTP_PROXY: got "socks5://proxy.example:1080"; expected an address such as http://proxy.example:3128',
     )
   })

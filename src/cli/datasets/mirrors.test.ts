@@ -6,49 +6,85 @@ import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type DownloadOptions, downloadFile } from './download.ts'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
+import { downloadOne } from './download.fixture.ts'
 import { describeDownload } from './download-progress.ts'
-import { chooseNextMirror, type Mirror, shouldAbandonMirror } from './mirrors.ts'
+import { chooseNextMirror, type Mirror, recordTrial, shouldAbandonMirror } from './mirrors.ts'
 
 describe('the choice of a mirror', () => {
-  const extent = { bytes: 170e6, storedBytes: 1e6 }
-  const mirror = (bytesPerSecond?: number, more?: Partial<Mirror>): Mirror => ({
-    url: '',
-    breakCount: 0,
-    hasRanges: true,
-    bytesPerSecond,
-    ...more,
+  let nowMs: number
+  let storedBytes: number
+  beforeEach(() => {
+    nowMs = 0
+    storedBytes = 1e6
+    vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
   })
-  const leaves = (current: Mirror, other: Mirror, storedBytes = extent.storedBytes) =>
-    shouldAbandonMirror(current, storedBytes, [current, other], { ...extent, storedBytes })
+  afterEach(() => vi.restoreAllMocks())
+
+  /** A mirror with a speed has just had its trial. */
+  function mirror(bytesPerSecond?: number, { bytes = 170e6, hasRanges = true } = {}): Mirror {
+    const countBytes = () => ({ missing: bytes - storedBytes, partial: storedBytes })
+    const created = { countBytes, hasRanges, bytesPerSecond }
+    if (bytesPerSecond !== undefined) recordTrial(created, 1_000)
+    return created
+  }
+  const leaves = (current: Mirror, ...others: Mirror[]) =>
+    shouldAbandonMirror(current, others, {
+      position: storedBytes,
+      awaitedBytes: current.countBytes().missing,
+    })
+  const busy = (retryAfterMs = 0) => ({ kind: 'wrong', reason: '429', retry: { retryAfterMs } })
+  const missing = { kind: 'wrong', reason: '404' }
 
   it('tries another mirror only while much time is left', () => {
     expect(leaves(mirror(75e3), mirror())).toBe(true)
     expect(leaves(mirror(0), mirror())).toBe(true)
     expect(leaves(mirror(10e6), mirror())).toBe(false)
-    expect(leaves(mirror(75e3), mirror(), 169e6)).toBe(false)
-    expect(leaves(mirror(75e3), mirror(undefined, { failure: 'HTTP 404' }))).toBe(false)
+    storedBytes = 169e6
+    expect(leaves(mirror(75e3), mirror())).toBe(false)
   })
 
   it('settles on the fastest of several slow mirrors', () => {
     const all = [mirror(75e3), mirror(200e3), mirror(0), mirror(180e3)]
-    expect(chooseNextMirror(all, extent)).toBe(all[1])
-    expect(all.map((one) => shouldAbandonMirror(one, 1e6, all, extent))).toEqual([
-      true,
-      false,
-      true,
-      false,
-    ])
+    expect(chooseNextMirror(all)).toBe(all[1])
+    expect(all.map((one) => leaves(one, ...all))).toEqual([true, false, true, false])
     expect(leaves(mirror(0), mirror(0))).toBe(false)
+  })
+
+  it('chooses a slower mirror whose files are small enough to finish first', () => {
+    const all = [mirror(200e3), mirror(100e3, { bytes: 50e6 })]
+    expect(chooseNextMirror(all)).toBe(all[1])
   })
 
   it('takes into account that a mirror without range requests starts over', () => {
     const all = [mirror(200e3, { hasRanges: false }), mirror(75e3)]
-    expect(chooseNextMirror(all, extent)).toBe(all[0])
-    expect(chooseNextMirror(all, { ...extent, storedBytes: 150e6 })).toBe(all[1])
+    expect(chooseNextMirror(all)).toBe(all[0])
     expect(leaves(all[0], mirror())).toBe(true)
-    expect(leaves(all[0], mirror(), 100e6)).toBe(false)
+    storedBytes = 150e6
+    expect(chooseNextMirror(all)).toBe(all[1])
+    expect(leaves(all[0], mirror())).toBe(false)
+  })
+
+  it('retries a failed mirror with growing pauses, and respects Retry-After', () => {
+    const [slow, failing] = [mirror(75e3), mirror()]
+    const countSecondsUntilDue = (failure) => {
+      recordTrial(failing, 1_000, failure)
+      const startMs = nowMs
+      while (nowMs - startMs < 1e6 && !leaves(slow, failing)) nowMs += 1_000
+      return (nowMs - startMs) / 1_000
+    }
+    const failures = [busy(), busy(), busy(300_000), missing]
+    expect(failures.map(countSecondsUntilDue)).toEqual([10, 20, 300, 1_000])
+  })
+
+  it('lets hosts that send nothing time out, instead of alternating between them', () => {
+    const [silent, failing] = [mirror(0), mirror()]
+    recordTrial(failing, 1_000, busy())
+    nowMs = 1e6
+    expect(leaves(silent, failing)).toBe(false)
+    recordTrial(silent, 1_000, busy())
+    expect(chooseNextMirror([silent, failing])).toBeUndefined()
   })
 })
 
@@ -69,6 +105,7 @@ describe('a download with mirrors', () => {
   const other = randomBytes(content.length)
   const sha256 = createHash('sha256').update(content).digest('hex')
   const servers: Server[] = []
+  skipBackoffPauses()
   /** the mirror's number and the first byte, for each request */
   let asked: string[]
   let folder: string
@@ -97,7 +134,7 @@ describe('a download with mirrors', () => {
    * Without `tickMs`, no mirror is ever judged by its speed, so that a busy machine changes
    * nothing.
    */
-  async function downloadFrom(answers: Answer[], options: DownloadOptions = {}): Promise<void> {
+  async function downloadFrom(answers: Answer[], options = {}): Promise<void> {
     const urls: string[] = []
     for (const [i, answer] of answers.entries()) {
       const server = createServer(({ headers }, response) => {
@@ -109,7 +146,7 @@ describe('a download with mirrors', () => {
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
       urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${i}`)
     }
-    await downloadFile(
+    await downloadOne(
       { url: urls[0], mirrors: urls.slice(1), bytes: content.length, sha256, file },
       { tickMs: 1e6, ...options },
     )
@@ -129,7 +166,7 @@ describe('a download with mirrors', () => {
     const stored: number[] = []
     await downloadFrom([stops, ranged(content)], {
       tickMs: 20,
-      onProgress: ({ storedBytes }) => stored.push(storedBytes),
+      onProgress: ({ fraction }) => stored.push(Math.round(fraction * content.length)),
     })
     expect(stored[0]).toBeGreaterThanOrEqual(1_000)
     expect(stored).toEqual(stored.toSorted((a, b) => a - b))
@@ -145,7 +182,7 @@ describe('a download with mirrors', () => {
 
   it('continues elsewhere after a break, also without range requests', async () => {
     await downloadFrom([ranged(content, 70_000), (response) => response.end(content)])
-    expect(asked).toEqual(['0 from 0', '1 from 70000'])
+    expect(asked).toEqual(['0 from 0', '0 from 70000', '1 from 70000'])
   })
 
   it('keeps what is stored when a mirror without range requests ends before it has caught up', async () => {
@@ -159,12 +196,12 @@ describe('a download with mirrors', () => {
 
   it('drops only the bytes of a mirror that has another file', async () => {
     await downloadFrom([ranged(content, 70_000), ranged(other), ranged(content)])
-    expect(asked).toEqual(['0 from 0', '1 from 70000', '1 from 0', '2 from 70000'])
+    expect(asked).toEqual(['0 from 0', '0 from 70000', '1 from 70000', '1 from 0', '2 from 70000'])
   })
 
   it('replaces a wrong beginning, and does not blame the mirror that came after it', async () => {
     await downloadFrom([ranged(other, 70_000), ranged(content)])
-    expect(asked).toEqual(['0 from 0', '1 from 70000', '1 from 0'])
+    expect(asked).toEqual(['0 from 0', '0 from 70000', '1 from 70000', '1 from 0'])
   })
 
   it('reports each mirror’s failure when all fail, and keeps the partial file', async () => {

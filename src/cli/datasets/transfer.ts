@@ -1,20 +1,30 @@
 /*
- * Makes one request to one mirror of a file, writes the response to disk, and measures its speed
+ * Makes one request for a file to one host, writes the response to disk, and measures its speed
  * once per tick.
  */
 
 import { constants, open } from 'node:fs/promises'
 import { type RetryHints, readRetryHints } from '../../cluster/index.ts'
-import type { Mirror } from './mirrors.ts'
 import { diagnoseFailure, findRouteTo } from './route.ts'
 
 const STALL_TIMEOUT_MS = 30_000
 /** The speed is the mean over this many ticks. */
 const WINDOW_TICKS = 10
 
-export interface TransferOptions {
+/** What transfers have shown of a host. */
+export interface HostFacts {
+  /** The speed as last measured. */
+  bytesPerSecond?: number
+  /** Whether it answers range requests. */
+  hasRanges?: boolean
+}
+
+interface TransferOptions {
+  url: string
+  /** Receives what is measured. */
+  host: HostFacts
   file: string
-  /** The size of the whole file on the mirror. */
+  /** The size of the whole file on the host. */
   bytes: number
   /**
    * The bytes from `start` up to `end` are written at their offsets. The rest of the file is
@@ -24,9 +34,9 @@ export interface TransferOptions {
   end: number
   tickMs: number
   /**
-   * Called after each tick, when the mirror's speed has been updated. Returns true to abandon the
-   * mirror.
-   * @param position the byte that comes next; below `start` while a mirror without range requests
+   * Called after each tick, when the host's speed has been updated. Returns true to abandon the
+   * host.
+   * @param position the byte that comes next; below `start` while a host without range requests
    * catches up
    */
   onTick(position: number, ticks: number): boolean
@@ -34,27 +44,28 @@ export interface TransferOptions {
 }
 
 /**
- * `abandoned`: `onTick` has ended the transfer. `broken`: the connection failed, but the bytes so
- * far may be right. `wrong`: the mirror does not have this file. `retry` is set if a later request
- * may succeed, and is an empty object if there are no hints for that request.
+ * `broken`: the connection failed, but the bytes so far may be right. `wrong`: the host does not
+ * have this file. `retry` is set if a later request may succeed, and is an empty object if there
+ * are no hints for that request.
  */
-export type TransferOutcome =
-  | { kind: 'complete' }
-  | { kind: 'abandoned' }
-  | { kind: 'broken' | 'wrong'; reason: string; retry?: RetryHints | null }
+export interface TransferFailure {
+  kind: 'broken' | 'wrong'
+  reason: string
+  retry?: RetryHints | null
+}
+
+/** `abandoned`: `onTick` has ended the transfer. */
+export type TransferOutcome = { kind: 'complete' } | { kind: 'abandoned' } | TransferFailure
 
 /**
- * Downloads a range of bytes, and records in `mirror` its speed and whether it answers range
- * requests.
+ * Downloads a range of bytes.
  * @throws the reason of `signal`; errors of the disk
  */
-export async function transferRange(
-  mirror: Mirror,
-  { file, bytes: fileBytes, start, end, tickMs, onTick, signal }: TransferOptions,
-): Promise<TransferOutcome> {
-  const route = await findRouteTo(mirror.url)
+export async function transferRange(options: TransferOptions): Promise<TransferOutcome> {
+  const { url, host, file, bytes: fileBytes, start, end, tickMs, onTick, signal } = options
+  const route = await findRouteTo(url)
   const proxyText = route.proxy ? ` through ${route.proxy}` : ''
-  const { host } = new URL(mirror.url)
+  const hostName = new URL(url).host
   const handle = await open(file, constants.O_WRONLY | constants.O_CREAT)
   const abortController = new AbortController()
   let position = start
@@ -66,7 +77,7 @@ export async function transferRange(
   const measureSpeed = () => {
     const [oldest] = speedSamples
     const atMs = performance.now()
-    mirror.bytesPerSecond =
+    host.bytesPerSecond =
       (1_000 * (receivedBytes - oldest.receivedBytes)) / Math.max(atMs - oldest.atMs, 1)
     if (speedSamples.push({ atMs, receivedBytes }) > WINDOW_TICKS) speedSamples.shift()
   }
@@ -83,14 +94,14 @@ export async function transferRange(
     kind: 'broken',
     retry,
     reason: receivedBytes
-      ? `the download from ${host}${proxyText} broke off at byte ${position} (${cause})`
-      : `${host} cannot be reached${proxyText} (${cause})`,
+      ? `the download from ${hostName}${proxyText} broke off at byte ${position} (${cause})`
+      : `${hostName} cannot be reached${proxyText} (${cause})`,
   })
 
   try {
-    // A range is requested even from byte 0, because the response shows whether this mirror could
+    // A range is requested even from byte 0, because the response shows whether this host could
     // resume later.
-    const response = await route.fetch(mirror.url, {
+    const response = await route.fetch(url, {
       headers: { Range: `bytes=${start}-` },
       signal: signal ? AbortSignal.any([signal, abortController.signal]) : abortController.signal,
     })
@@ -98,18 +109,18 @@ export async function transferRange(
     if (problem)
       return {
         kind: 'wrong',
-        reason: `${mirror.url}: ${problem}${proxyText}`,
+        reason: `${url}: ${problem}${proxyText}`,
         retry: readRetryHints(response),
       }
-    mirror.hasRanges = response.status === 206
-    if (!mirror.hasRanges) position = 0
+    host.hasRanges = response.status === 206
+    if (!host.hasRanges) position = 0
     for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
       stallTimer.refresh()
       receivedBytes += chunk.length
       if (position + chunk.length > fileBytes)
         return {
           kind: 'wrong',
-          reason: `${mirror.url}: sent more than the expected ${fileBytes} bytes`,
+          reason: `${url}: sent more than the expected ${fileBytes} bytes`,
         }
       const neededBytes = chunk.subarray(Math.max(start - position, 0), end - position)
       const fileOffset = Math.max(position, start)
@@ -128,7 +139,7 @@ export async function transferRange(
     return createBrokenOutcome(`the file has ${fileBytes} bytes`)
   } catch (error) {
     signal?.throwIfAborted()
-    // A failure to write, such as a full disk, would also happen with every other mirror.
+    // A failure to write, such as a full disk, would also happen with every other host.
     if ((error as NodeJS.ErrnoException).syscall === 'write') throw error
     if (isAbandoned) return { kind: 'abandoned' }
     const { reason, isTransient } = diagnoseFailure(
