@@ -1,9 +1,9 @@
 /* Runs the README's code blocks as they are printed, but shortened, and without data sets. */
 
-import { exec, execFile, spawn } from 'node:child_process'
+import { exec, spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { promisify, stripVTControlCharacters } from 'node:util'
+import { promisify } from 'node:util'
 import { expect, test } from '@playwright/test'
 import { toFlag } from '../src/library/index.ts'
 import { root, runLab } from './command-line.ts'
@@ -67,19 +67,6 @@ test('README: “npm start” serves the start page', async ({ page }) => {
   } finally {
     server.kill()
   }
-})
-
-test('README: the library’s example prints its evaluations', async () => {
-  expect(blocksIn('js')).toHaveLength(1)
-  const [program] = blocksIn('js')
-  expect(program).not.toContain('cifar')
-  const short = program.replace('simulate({', `simulate({ ...${JSON.stringify(shortened)},`)
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--input-type=module', '--eval', short],
-    { cwd: root, env },
-  )
-  expect(stripVTControlCharacters(stdout)).toMatch(/^2 [\d.]+ \d+$/m)
 })
 
 test('the whole demo reaches 90 % in every worker, whose own main classes are at most half of all', async () => {

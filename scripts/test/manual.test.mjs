@@ -44,6 +44,22 @@ it.each(pages)('all links of %s lead to a file and a heading', (page) => {
   expect(linksOf(page).filter(isDead)).toEqual([])
 })
 
+/** Counts the words of a page, without what programs write into it, and without bare symbols. */
+const countWrittenWords = (page) =>
+  read(page)
+    .replace(/^.*(do not edit|writes what follows)[\s\S]*/m, '')
+    .replace(/^.*writes this (table|paragraph).*\n+(.+\n)+/gm, '')
+    .split(/\s+/)
+    .filter((word) => /[A-Za-z0-9]/.test(word)).length
+
+it('the manual can be read in two hours, and the README in three minutes', () => {
+  const counted = pages.filter((page) => manual.includes(page) || !page.includes('/'))
+  const total = counted.reduce((sum, page) => sum + countWrittenWords(page), 0)
+  expect(total).toBeGreaterThan(10_000)
+  expect(total).toBeLessThanOrEqual(30_000)
+  expect(read('README.md').match(/\S*[A-Za-z0-9]\S*/g).length).toBeLessThanOrEqual(600)
+})
+
 it('the index of the manual links to every page', () => {
   const linked = new Set(['docs/README.md', ...linksOf('docs/README.md').map(({ file }) => file)])
   expect(manual.filter((page) => !linked.has(page))).toEqual([])

@@ -1,5 +1,5 @@
 // Makes the README's animation: a time lapse of the short main job in four real tabs. The figures
-// of docs/concepts.md come from the same run, its shards and the playground. The last screenshot is
+// of the manual come from the same run, its shards and the playground. The last screenshot is
 // the first screen.
 //   npx tsx scripts/tools/animation.mts
 

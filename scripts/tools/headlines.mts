@@ -6,7 +6,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { formatLeaderboard } from '../../src/extras/experiments/commands/records.ts'
-import { gmcCurves, gmcTable, gossipTable } from './headlines/gmc-table.mts'
+import { gmcCurves, gmcTable, gossipSummary, gossipTable } from './headlines/gmc-table.mts'
 import { algorithmTable, bytesFigure } from './headlines/main-models.mts'
 import {
   gmcExperiments,
@@ -24,13 +24,7 @@ import {
   tabulateVerdicts,
 } from './headlines/paper-pages.mts'
 import { verdicts } from './headlines/paper-verdicts.mts'
-import {
-  headlineTable,
-  measuredRuns,
-  modelsTable,
-  startPageTable,
-} from './headlines/start-page-runs.mts'
-import { trackingTable } from './headlines/tracking-table.mts'
+import { measuredRuns, modelsTable, startPageTable } from './headlines/start-page-runs.mts'
 import { seedsTable, workersFigure, workersTable } from './workers.mts'
 
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')
@@ -48,9 +42,10 @@ function withTables(page: string, tables: string[]): string {
 
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
-  'README.md': withTables('README.md', [modelsTable(), headlineTable(), tabulateVerdicts()]),
+  'README.md': withTables('README.md', [gossipSummary(), tabulateVerdicts()]),
   'docs/cifar10.md': withTables('docs/cifar10.md', [
-    modelsTable(),
+    modelsTable('cifar10'),
+    modelsTable('cifar100'),
     startPageTable(),
     seedsTable(),
     workersTable(),
@@ -58,13 +53,12 @@ export const resultFiles = (): Record<string, string> => ({
   ]),
   'records/README.md': leaderboard,
   'docs/results.md': withTables('docs/results.md', [
-    `**${verdicts['pr-sgd']}**`,
+    verdicts['pr-sgd'],
     tabulateSpeedups(speedupsByWorkers, 'workers'),
     tabulateSpeedups(speedupsByInterval, 'period'),
-    `**${verdicts.ump}**`,
+    verdicts.ump,
     tabulateDifferences(umpExperiments),
-    trackingTable(),
-    `**${verdicts.gmc}**`,
+    verdicts.gmc,
     tabulateDifferences(gmcExperiments),
     tabulateGmcMethods(),
     gmcTable(),

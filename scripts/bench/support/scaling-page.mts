@@ -180,6 +180,8 @@ export async function scalingTexts({
 
   const section = `## Scaling
 
+<!-- npm run scaling writes what follows -->
+
 \`npm run scaling\` writes this section, and [the bytes and times of a round](${COSTS_FILE}) for every way to exchange, at home, on a campus and in a data center. In a round, each worker computes a gradient on ${batch} images, which takes ${duration(times.computingSeconds)} on one core (${machine}), and exchanges the ${count(size)} parameters of \`${model}\`. Bytes are those of real messages, and times come from simulated clocks. A run has at most ${MAX_TABS} workers; the figures for more are computed from the messages of one round.
 
 ${conclusions(costs)}

@@ -62,31 +62,59 @@ export function gmcTable(): string {
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
-/** A line for each run of `lab paper gmc-table-2`, beside the paper's entry. */
-export function gossipTable(): string {
+/** Each published entry of Table 2, with the runs of `lab paper gmc-table-2`. */
+function listEntries() {
   const methods = listSweepMethods(storedSweep('gmc-table-2-night'))
-  const rows = publishedEntries.flatMap(({ title, row, percent, gigabytes }) => {
+  return publishedEntries.map(({ title, row, percent, gigabytes }) => {
     const method = methods.find(({ row: { settings } }) => matchesRow(settings, row))
     if (!method?.config) throw new Error(`${title} has no stored run`)
-    const { config, runs } = method
-    return runs.map((run) => [
-      title,
-      `${percent} %, ${gigabytes.toFixed(2)} GB`,
-      String(run.settings.seed),
-      classesOf({ ...config, seed: Number(run.settings.seed) }),
-      percentAsPublished(run.accuracy?.averaged),
-      `${((2 * Number(countRunUpload(run, method))) / 1e9).toFixed(2)} GB`,
-      (run.seconds / 60).toFixed(0),
-    ])
+    const runs = method.runs.map((run) => ({
+      seed: Number(run.settings.seed),
+      accuracy: Number(run.accuracy?.averaged),
+      trafficBytes: 2 * Number(countRunUpload(run, method)),
+      seconds: run.seconds,
+    }))
+    const published = `${percent} %, ${formatGigabytes(1e9 * gigabytes)}`
+    return { title, published, config: method.config, runs }
   })
+}
+
+const formatGigabytes = (bytes: number) => `${(bytes / 1e9).toFixed(2)} GB`
+
+/** For the README: the mean of each entry. */
+export function gossipSummary(): string {
+  const rows = listEntries().map(({ title, published, config, runs }) => {
+    const accuracy = percentAsPublished(computeMean(runs.map((run) => run.accuracy)))
+    const traffic = formatGigabytes(computeMean(runs.map((run) => run.trafficBytes)))
+    return [title, published, `${accuracy}, ${traffic}`, String(config.epochs), String(runs.length)]
+  })
+  const header = ['', 'the paper, 200 epochs', 'Tabswarm', 'epochs', 'seeds']
+  return formatMarkdownTable(header, rows, { isAligned: false })
+}
+
+/** A line for each run. */
+export function gossipTable(): string {
+  const rows = listEntries().flatMap(({ title, published, config, runs }) =>
+    runs.map(({ seed, accuracy, trafficBytes, seconds }) => [
+      title,
+      published,
+      String(seed),
+      classesOf({ ...config, seed }),
+      String(config.epochs),
+      percentAsPublished(accuracy),
+      formatGigabytes(trafficBytes),
+      (seconds / 60).toFixed(0),
+    ]),
+  )
   const header = [
     'entry',
     'the paper',
     'seed',
     'effective classes',
+    'epochs',
     'accuracy',
     'traffic',
-    'CPU minutes',
+    'minutes',
   ]
   return formatMarkdownTable(header, rows, { isAligned: false })
 }

@@ -4,7 +4,6 @@ import type { Difference, Experiment, SpeedupSeries } from '../../../src/app/pap
 import type { Claim, Scale } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import { gmcResnet20 } from '../../../src/extras/experiments/commands/paper/claims/gmc-resnet20.ts'
 import { gmcTables } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
-import { mainModels } from '../../../src/extras/experiments/commands/paper/claims/main-models.ts'
 import { prSgd } from '../../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
 import { ump } from '../../../src/extras/experiments/commands/paper/claims/ump.ts'
 import type { MeasuredSpeedup } from '../../../src/extras/experiments/commands/paper/speedup.ts'
@@ -30,22 +29,8 @@ function evaluateExperiment(title: string, claim: Claim, scale: Scale): Evaluate
 }
 
 const FULL_RUN = 'ResNet20, the start page’s full run'
-const atEarlierDefaults = evaluateExperiment(
-  'ResNet20, four epochs with earlier defaults',
-  mainModels,
-  'full',
-)
 
-export const umpExperiments = {
-  fullRun: evaluateExperiment(FULL_RUN, ump, 'night'),
-  // GT-Muon is not from the paper.
-  fourEpochs: {
-    ...atEarlierDefaults,
-    compared: atEarlierDefaults.compared.filter(
-      ({ comparison }) => comparison.plus[0].algorithm === 'gt-dsum',
-    ),
-  },
-}
+export const umpExperiments = { fullRun: evaluateExperiment(FULL_RUN, ump, 'night') }
 
 export const gmcExperiments = {
   tables: evaluateExperiment('Tiny CNN, three epochs', gmcTables, 'night'),

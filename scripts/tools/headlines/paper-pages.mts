@@ -55,13 +55,15 @@ export function formatFindings(): string {
   return `${JSON.stringify(findings, roundSpeedups)}\n`
 }
 
+const claimTitles = { 'pr-sgd': 'linear speedup', ump: 'GT-DSUM beats D-SUM', gmc: 'GMC beats DGC' }
+
 /** For the README. */
 export const tabulateVerdicts = (): string =>
   formatTable(
-    ['paper', 'its claim', 'what we measured, with 95 % intervals'],
+    ['paper', 'claim', 'verdict'],
     paperIds.map((id) => {
-      const { name, arxiv, claim } = papers[id]
-      return [`[${name}](https://arxiv.org/abs/${arxiv})`, claim, verdicts[id]]
+      const { name, arxiv } = papers[id]
+      return [`[${name}](https://arxiv.org/abs/${arxiv})`, claimTitles[id], verdicts[id]]
     }),
   )
 

@@ -1,68 +1,52 @@
 /*
- * The verdict on each paper in one sentence, for the page, the README and the manual. The words
- * follow from the intervals, so that no sentence can outlive its data.
+ * The verdict on each paper, for the page, the README and the manual: a few words, and then at most
+ * two figures. The words follow from the intervals, so that no verdict can outlive its data.
  */
 
 import type { PaperId } from '../../../src/app/base/papers.ts'
-import { formatDifference } from '../../../src/app/papers/texts.ts'
-import { formatSpeedup } from '../../../src/extras/experiments/commands/paper/text.ts'
+import { formatSigned } from '../../../src/app/papers/texts.ts'
+import type { Verdict } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import type { ComparisonResult } from '../../../src/extras/experiments/commands/paper/verdict.ts'
 import { gmcExperiments, speedups, umpExperiments } from './paper-experiments.mts'
 
-const joinParts = (parts: string[]) => new Intl.ListFormat('en').format(parts)
+function summarizeVerdicts(results: readonly { verdict: Verdict }[]): string {
+  const verdicts = new Set(results.map(({ verdict }) => verdict))
+  if (verdicts.has('does not hold'))
+    return verdicts.has('holds') ? 'Not in every setting' : 'Refuted'
+  return verdicts.has('not decided') ? 'Undecided' : 'Confirmed'
+}
 
 function describeSpeedups(): string {
   const tested = speedups.filter(({ test, seeds }) => test.varies === 'workers' && seeds > 1)
-  const places: Record<string, string> = {
-    'pr-sgd-m iid': 'on IID shards',
-    'pr-sgd-m dirichlet': 'on skewed shards',
-    'gossip-msgd iid': 'by gossip on a ring',
-  }
-  const ofEight = tested
-    .filter(({ test }) => test.workers === 8)
-    .map(
-      (one) =>
-        `${formatSpeedup(one)} ${places[`${one.test.row.algorithm} ${one.test.row.partition}`]}`,
-    )
-  const count = (verdict: string) => tested.filter((one) => one.verdict === verdict).length
-  const share = `significantly above N / 2 in ${count('holds')} of ${tested.length} settings, and below in ${count('does not hold') || 'none'}`
-  return `With a tiny CNN, eight workers have a speedup of ${joinParts(ofEight)}; with 2 to 16 workers, it is ${share}.`
+  const [iid, skewed] = ['iid', 'dirichlet'].map((partition) =>
+    tested
+      .find(
+        ({ test: { workers, row } }) =>
+          workers === 8 && row.algorithm === 'pr-sgd-m' && row.partition === partition,
+      )
+      ?.speedup?.mean.toFixed(1),
+  )
+  return `${summarizeVerdicts(tested)}. With a tiny CNN, eight workers have a speedup of ${iid} on IID shards, and ${skewed} on skewed ones.`
 }
 
-/** `leads DGC by +4.2 [+1.0, +7.4] points`, or why that cannot be said. */
-function describeLead({ difference, verdict }: ComparisonResult, rival: string): string {
-  if (!difference) throw new Error(`there are no runs against ${rival}`)
-  const size = `${Math.abs(difference.mean).toFixed(1)} points`
-  if (!difference.interval)
-    return `${difference.mean < 0 ? 'trails' : 'leads'} ${rival} by ${size} with one seed`
-  const figures = `(${formatDifference(difference)} points)`
-  if (verdict === 'not decided') return `does not differ significantly from ${rival} ${figures}`
-  return `${verdict === 'holds' ? 'beats' : 'loses to'} ${rival} ${figures}`
+/** Such as `+5.9 points (not significant)`. */
+function describeLead({ comparison, difference, verdict }: ComparisonResult): string {
+  if (!difference) throw new Error(`there are no runs for: ${comparison.statement}`)
+  const points = `${formatSigned(difference.mean)} points`
+  if (!difference.interval) return `${points} (one seed)`
+  return verdict === 'not decided' ? `${points} (not significant)` : points
 }
 
 function describeTracking(): string {
   const { compared } = umpExperiments.fullRun
-  const describeLeads = ([overDSum, overControl]: ComparisonResult[], control: string) =>
-    `${describeLead(overDSum, 'D-SUM')} and ${describeLead(overControl, control)}`
-  const averaged = describeLeads(
-    compared.filter(({ comparison }) => !comparison.localModelsAt),
-    'a tuned control without tracking',
-  )
-  const local = describeLeads(
-    compared.filter(({ comparison }) => comparison.localModelsAt),
-    'that control',
-  )
-  return `With ResNet20 on skewed shards, judged by the averaged model, GT-DSUM ${averaged}; judged by the local models, it ${local}.`
+  const [overDSum, overControl] = compared.filter(({ comparison }) => !comparison.localModelsAt)
+  return `${summarizeVerdicts(compared)}. With ResNet20, GT-DSUM’s lead is ${describeLead(overDSum)} over D-SUM, and ${describeLead(overControl)} over a control without tracking.`
 }
 
 function describeGlobalMomentum(): string {
-  const { tables, fullRun, asPublished } = gmcExperiments
-  const leads = [
-    `${describeLead(tables.compared[0], 'a tuned DGC')} with a tiny CNN`,
-    `${describeLead(fullRun.compared[0], 'it')} after seven epochs of ResNet20`,
-    `${describeLead(asPublished.compared[0], 'it')} after the paper’s 200 epochs`,
-  ]
-  return `On skewed shards, GMC ${joinParts(leads)}.`
+  const [short] = gmcExperiments.fullRun.compared
+  const [asPublished] = gmcExperiments.asPublished.compared
+  return `${summarizeVerdicts([asPublished])} at full length. With ResNet20, GMC’s lead over DGC is ${describeLead(short)} after seven epochs, and ${describeLead(asPublished)} after the paper’s 200.`
 }
 
 export const verdicts: Record<PaperId, string> = {

@@ -4,7 +4,6 @@
  * its recipe, algorithm, length and data set.
  */
 
-import { mainJobTexts } from '../../../src/app/front/texts.ts'
 import { computeMean } from '../../../src/engine/index.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { readRuns } from '../workers.mts'
@@ -57,35 +56,27 @@ export function measuredRuns(): string {
   return `${JSON.stringify(means, null, 2)}\n`
 }
 
-/** GT-Muon with each model of the start page, and every seed that was measured. */
-export function modelsTable(): string {
-  const rows = Object.entries(modelsByRecipe).map(([recipe, model]) => {
+/** GT-Muon with each model that was measured on a data set, and every seed. */
+export function modelsTable(dataset: 'cifar10' | 'cifar100'): string {
+  const rows = Object.entries(modelsByRecipe).flatMap(([recipe, model]) => {
     const findRuns = (length: 'short' | 'full') =>
       runs.filter(
         ({ name, workers }) =>
-          name === `${recipe} gt-muon ${length} cifar10` && workers === DEFAULT_WORKERS,
+          name === `${recipe} gt-muon ${length} ${dataset}` && workers === DEFAULT_WORKERS,
       )
     const [short, full] = [findRuns('short'), findRuns('full')]
+    if (short.length === 0) return []
+    const shortCells = [model, percentWithSeeds(short.map(({ accuracy }) => Number(accuracy)))]
+    if (full.length === 0) return [[...shortCells, '-', '-']]
     return [
-      model,
-      percentWithSeeds(short.map(({ accuracy }) => Number(accuracy))),
-      percentWithSeeds(full.map(({ accuracy }) => Number(accuracy))),
-      megabytes(full.map(({ mostBytes }) => Number(mostBytes))),
+      [
+        ...shortCells,
+        percentWithSeeds(full.map(({ accuracy }) => Number(accuracy))),
+        megabytes(full.map(({ mostBytes }) => Number(mostBytes))),
+      ],
     ]
   })
   return formatTable(['model', 'short run', 'full run', 'upload per worker, full run'], rows)
-}
-
-export function headlineTable(): string {
-  const rows = Object.entries(titles)
-    .filter(([id]) => id in mainJobTexts.algorithms)
-    .map(([id, name]) => [
-      name,
-      formatAccuracy(findRun(id, 'short')?.accuracy),
-      formatAccuracy(findRun(id, 'full')?.accuracy),
-      formatUpload(findRun(id, 'full')?.mostBytes),
-    ])
-  return formatTable(['algorithm', 'short run', 'full run', 'upload per worker, full run'], rows)
 }
 
 export function startPageTable(): string {

@@ -83,9 +83,8 @@ export interface LabAutomation {
    * workers in this tab instead.
    *
    * Without `config`, the run has the settings of the page's form. With it, the form is ignored,
-   * and missing fields get the defaults of `config.version` (engine/settings/versions/versions.ts).
-   * A config without a version also gets its model's default hyperparameters. Rejects with a
-   * message when the config is wrong or the run is refused.
+   * and missing fields get the defaults that flags get. A stored config, which has a `version`, is
+   * migrated. Rejects with a message when the config is wrong or the run is refused.
    */
   start(config?: RunConfigInput, options?: { simulated?: boolean }): Promise<void>
   /**

@@ -1,6 +1,6 @@
 /*
- * The rules of the leaderboard in docs/cifar10.md: its task, the settings that an entry may choose,
- * and its rankings.
+ * The rules of the leaderboard in records/README.md: its task, the settings that an entry may
+ * choose, and its rankings.
  */
 
 import { createMixingSchedule } from '../../../cluster/index.ts'

@@ -132,10 +132,7 @@ const summarySchema = z.object({
   runs: z.array(runRecordSchema),
 })
 
-/**
- * Content of a sweep's summary.json, which `lab sweep` writes and a page shows; documented in
- * docs/guides/sweeps.md.
- */
+/** Content of a sweep's summary.json, which `lab sweep` writes and a page shows. */
 export type SweepSummary = z.output<typeof summarySchema>
 
 /** Path of the file that `lab sweep show` serves, relative to the page. */
