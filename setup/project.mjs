@@ -43,8 +43,9 @@ function whyNotWritable(place) {
 /**
  * Throws the system's error unless this user may write this file or folder, which must exist.
  * Changes nothing.
+ * @public for a test that calls it as another user
  */
-function tryToWrite(place) {
+export function tryToWrite(place) {
   if (statSync(place).isDirectory()) rmdirSync(mkdtempSync(path.join(place, '.tabswarm-')))
   else closeSync(openSync(place, 'r+'))
 }

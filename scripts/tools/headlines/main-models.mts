@@ -54,7 +54,7 @@ export const percentWithSeeds = (fractions: number[]) =>
 
 type Runs = ReturnType<typeof rowsOf>[number]['runs']
 
-export function accuracyOf(runs: Runs, which: 'averaged' | 'mean' = 'averaged'): string {
+function accuracyOf(runs: Runs, which: 'averaged' | 'mean' = 'averaged'): string {
   return percentWithSeeds(runs.map(({ accuracy }) => Number(accuracy?.[which])))
 }
 

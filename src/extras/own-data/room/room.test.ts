@@ -26,7 +26,7 @@ it('a tab announces the fields of the core and of all extras', async () => {
       backbone: 'missing',
       table: null,
       asksSums: null,
-      model: null,
+      modelOfRun: null,
       row: null,
     },
   })

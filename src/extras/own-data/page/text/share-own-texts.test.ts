@@ -16,7 +16,7 @@ import { receiveLanguageModel } from './writing-store.ts'
 const told = vi.fn()
 const tab = {
   coordinator: { updateAbout: told, terms: { subscribe() {}, get: () => defaultTerms } },
-  room: { setReceiver() {}, subscribe() {} },
+  room: { setReceiver() {}, subscribe() {}, onMessage() {} },
 } as unknown as Tab
 const share = vi.spyOn(getModelRelay(tab), 'share').mockImplementation(() => {})
 const alone = createShownRoom([createShownTab('a', 0)])
