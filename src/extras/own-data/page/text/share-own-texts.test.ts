@@ -15,7 +15,11 @@ import { receiveLanguageModel } from './writing-store.ts'
 
 const told = vi.fn()
 const tab = {
-  coordinator: { updateAbout: told, terms: { subscribe() {}, get: () => defaultTerms } },
+  coordinator: {
+    updateAbout: told,
+    onTick() {},
+    terms: { subscribe() {}, get: () => defaultTerms },
+  },
   room: { setReceiver() {}, subscribe() {}, onMessage() {} },
 } as unknown as Tab
 const share = vi.spyOn(getModelRelay(tab), 'share').mockImplementation(() => {})
