@@ -20,12 +20,15 @@ it('reads an Excel file with the streams of a browser, and stops at a limit', as
   )
 })
 
-it('reads an encoding of old Windows with the decoders of a browser', async () => {
-  const bytes = Uint8Array.from('Größe;Preis\r\n"klein; grün";1,50 \x80\r\n', (letter) =>
-    letter.charCodeAt(0),
-  )
-  expect((await readTable(new Blob([bytes]), 'a.csv')).columns).toMatchObject([
+it('reads UTF-16 by its byte-order mark in a browser, and refuses Windows-1252', async () => {
+  const text = 'Größe;Preis\r\n"klein; grün";1,50 €\r\n'
+  const utf16 = Uint16Array.from(`\ufeff${text}`, (letter) => letter.charCodeAt(0))
+  expect((await readTable(new Blob([utf16]), 'a.csv')).columns).toMatchObject([
     { name: 'Größe', categories: ['klein; grün'] },
     { name: 'Preis', values: Float64Array.of(1.5) },
   ])
+  const windows1252 = Uint8Array.from(text.replace('€', '\x80'), (letter) => letter.charCodeAt(0))
+  await expect(readTable(new Blob([windows1252]), 'a.csv')).rejects.toThrow(
+    /^a\.csv is not in UTF-8 \(line 1: .*“CSV UTF-8”/,
+  )
 })
