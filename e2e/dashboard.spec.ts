@@ -152,9 +152,10 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
 })
 
 test('choosing CIFAR-100 on the start page downloads it, and no click trains anything else meanwhile', async ({
-  page,
+  browser,
   server,
 }) => {
+  const page = await browser.newPage()
   const tab = new Tab(page)
   const status = { fraction: 0.4, message: 'no network', canRequest: true }
   let state = 'on-demand'
@@ -180,10 +181,13 @@ test('choosing CIFAR-100 on the start page downloads it, and no click trains any
   await expect(page.getByText('Getting CIFAR-100: 40 %')).toBeVisible()
   await button(page, 'Train 4 workers here').click()
   state = 'unavailable'
-  await expect(page.getByRole('alert')).toContainText('CIFAR-100 did not arrive')
+  await expect(
+    page.getByRole('alert').filter({ hasText: 'CIFAR-100 did not arrive' }),
+  ).toBeVisible()
   await page.getByText('how to bring a copy').click()
   await expect(page.getByRole('link', { name: 'cifar-100-binary.tar.gz' })).toBeVisible()
   expect((await tab.state()).run).toBeNull()
+  await page.close()
 })
 
 test('a finished run shows its accuracy, and one click trains a control of it, with as many workers, beside its curve', async ({
