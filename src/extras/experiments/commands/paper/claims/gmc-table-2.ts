@@ -14,6 +14,7 @@ export const publishedEntries = [
   { title: 'CIFAR-10, ResNet20', row: { dataset: 'cifar10' }, percent: 86.51, gigabytes: 1.09 },
   { title: 'CIFAR-100, ResNet20', row: { dataset: 'cifar100' }, percent: 58.59, gigabytes: 1.1 },
   { title: 'CIFAR-10, ViT', row: { recipe: 'cifar10-vit' }, percent: 73.34, gigabytes: 6.1 },
+  { title: 'CIFAR-100, ViT', row: { recipe: 'cifar100-vit' }, percent: 57.77, gigabytes: 6.1 },
 ]
 
 const everyRun = {
@@ -48,6 +49,12 @@ export const gmcTable2: Claim = {
       {
         base: { ...everyRun, epochs: 7, batchSize: 64, learningRate: 0.009 },
         axes: { recipe: 'cifar10-vit' },
+        maxSeeds: 1,
+      },
+      {
+        // A thousand steps take half of the paper's traffic.
+        base: { ...everyRun, epochs: 18, batchSize: 112, learningRate: 0.01 },
+        axes: { recipe: 'cifar100-vit' },
         maxSeeds: 1,
       },
     ],
