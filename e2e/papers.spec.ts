@@ -28,7 +28,7 @@ test('an algorithm of the start page leads to its paper, whose address survives 
   await page.reload()
   await expect(gmc.getByText(findings.gmc.verdict)).toBeInViewport()
   const speedups = page.getByRole('region', { name: 'PR-SGD-Momentum' })
-  await expect(speedups.locator('.recharts-errorBar').first()).toBeAttached()
+  await expect(speedups.locator('.chart-lines path[fill-opacity]').first()).toBeAttached()
   await expect(speedups).toContainText('u = average(u), x = average(x)')
   expect(await violations(page)).toEqual([])
 

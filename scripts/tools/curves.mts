@@ -16,11 +16,8 @@ import {
   readPastConfig,
 } from '../../src/engine/index.ts'
 import { renderSvg } from '../../src/extras/experiments/figures/drawing.ts'
-import {
-  drawFigure,
-  type Figure,
-  figureWidths,
-} from '../../src/extras/experiments/figures/figure.ts'
+import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
+import type { ChartLine } from '../../src/library/index.ts'
 
 /** accuracy on all test images, as a fraction, at each evaluation */
 export type Curve = { seconds: number; accuracy: number; label?: string }[]
@@ -47,7 +44,7 @@ export function drawCurves(title: string, curves: Record<string, Curve>): string
   )
 }
 
-async function averagedOverEpochs(folder: string): Promise<Figure['lines'][number]> {
+async function averagedOverEpochs(folder: string): Promise<ChartLine> {
   const config = readPastConfig(
     JSON.parse(await readFile(path.join(folder, 'config.json'), 'utf8')),
   )

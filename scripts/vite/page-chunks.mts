@@ -15,6 +15,9 @@ const START_PAGE = 'index.html'
  */
 const EXCHANGE_MODULES =
   /\/src\/(p2p\/(exchange|memory)|cluster\/reference)\/(?!(gather|round)\.ts)/
+/** Only charts with axes need these, and they are loaded after the first paint. */
+const SCALE_MODULES =
+  /\/(src\/library\/charts\/(scale|forest-plot)\.ts|node_modules\/(d3-|internmap))/
 
 /** Returns the names of the pages that import this module, directly or through others. */
 function findImportingPages(
@@ -39,7 +42,7 @@ function chooseChunk(moduleId: string, graph: Rolldown.ChunkingContext): string 
   // These start the lab as soon as they are loaded, so no other page may get them with a shared
   // chunk.
   if (moduleId.endsWith('.html') || moduleId.endsWith('/main.tsx')) return null
-  if (EXCHANGE_MODULES.test(moduleId)) return null
+  if (EXCHANGE_MODULES.test(moduleId) || SCALE_MODULES.test(moduleId)) return null
   if (!findImportingPages(moduleId, graph).includes(START_PAGE)) return null
   const pages = findImportingPages(moduleId, graph, { alsoLazily: true })
   return pages.length === 1 ? 'lab' : 'common'

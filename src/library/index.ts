@@ -4,6 +4,19 @@
  */
 
 export { createArgumentError } from './argument-error.ts'
+export { chooseForestScale, type ForestRow } from './charts/forest-plot.ts'
+export {
+  type ChartAxis,
+  type ChartLine,
+  type ChartMark,
+  type ChartPoint,
+  hasValue,
+  type LineChart,
+  type LineStyle,
+  listBandOutline,
+  type ReferencePoint,
+} from './charts/line-chart.ts'
+export { chooseScale, createScale, type Scale } from './charts/scale.ts'
 export {
   buildEventTable,
   buildWorkerTable,
@@ -21,7 +34,6 @@ export {
   nameTensorboardFolders,
   TENSORBOARD_EVENT_FILE,
 } from './export/tensorboard.ts'
-export { type AxisTicks, chooseAxisTicks, toAxisFraction } from './export/ticks.ts'
 export { generatePerfettoTrace } from './export/trace.ts'
 export {
   buildRepeatCommand,

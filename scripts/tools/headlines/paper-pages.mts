@@ -2,6 +2,7 @@
 
 import { paperIds, papers } from '../../../src/app/base/papers.ts'
 import type { Findings, SpeedupSeries } from '../../../src/app/papers/findings.ts'
+import { describeSpeedupChart } from '../../../src/app/papers/speedup-chart.ts'
 import { formatDifference, formatSigned, formatSpeedup } from '../../../src/app/papers/texts.ts'
 import { computeMean } from '../../../src/engine/index.ts'
 import {
@@ -9,7 +10,10 @@ import {
   gmcTables,
 } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
 import { formatEstimate } from '../../../src/extras/experiments/commands/paper/text.ts'
-import { drawDifferences } from '../../../src/extras/experiments/commands/report/drawings.ts'
+import {
+  drawDifferences,
+  toForestRow,
+} from '../../../src/extras/experiments/commands/report/drawings.ts'
 import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import { matchesRow } from '../../../src/extras/experiments/sweep/rows.ts'
@@ -88,29 +92,8 @@ export function tabulateSpeedups(
   return formatTable(header, rows)
 }
 
-export function drawSpeedups(): string {
-  const lines = speedupsByWorkers.map(({ title, points }) => ({
-    name: title.replace('α', 'alpha'),
-    points: [
-      { x: 1, y: 1, low: 1, high: 1 },
-      ...points.map(({ workers, mean, interval }) => ({
-        x: workers,
-        y: mean,
-        low: interval?.[0],
-        high: interval?.[1],
-      })),
-    ],
-  }))
-  const mostWorkers = Math.max(...lines.flatMap(({ points }) => points.map(({ x }) => x)))
-  const diagonal = { name: 'linear speedup', points: [1, mostWorkers].map((x) => ({ x, y: x })) }
-  const figure = {
-    title: 'Speedup against the number of workers',
-    x: { label: 'Workers', log: true },
-    y: { label: 'Speedup', log: true },
-    lines: [...lines, diagonal],
-  }
-  return renderSvg(drawFigure(figure, figureWidths.page))
-}
+export const drawSpeedups = (): string =>
+  renderSvg(drawFigure(describeSpeedupChart('workers', speedupsByWorkers), figureWidths.page))
 
 export function tabulateDifferences(experiments: Record<string, EvaluatedExperiment>): string {
   const rows = listExperiments(experiments).flatMap(({ title, differences }) =>
@@ -125,13 +108,10 @@ export function tabulateDifferences(experiments: Record<string, EvaluatedExperim
 }
 
 export function drawExperiments(experiments: Record<string, EvaluatedExperiment>): string {
-  const compared = Object.values(experiments).flatMap(({ title, compared }) =>
-    compared.map((one) => ({
-      ...one,
-      comparison: { ...one.comparison, statement: `${title}: ${one.comparison.statement}` },
-    })),
+  const rows = Object.values(experiments).flatMap(({ title, compared }) =>
+    compared.map(toForestRow).map((row) => ({ ...row, title: `${title}: ${row.title}` })),
   )
-  return renderSvg(drawDifferences(compared))
+  return renderSvg(drawDifferences(rows))
 }
 
 /** Tables 1, 2 and 4 of the GMC paper. */

@@ -3,12 +3,11 @@
  * that show how workers disagree.
  */
 
-export { accuracyChart } from '../record/charts/accuracy.ts'
-export { toPathData } from '../record/charts/drawing/frame.ts'
+export { percentAxis } from '../record/charts/accuracy.ts'
 export { LineChartCard, loadChartDrawing } from '../record/charts/drawing/LineChartCard.tsx'
-export type { ChartLine, FreezeMark } from '../record/charts/drawing/props.ts'
+export { toPathData } from '../record/charts/drawing/path.ts'
 export { resetAxes } from '../record/charts/drawing/shared-axis.ts'
-export { type ChartRow, highKey, lowKey } from '../record/charts/rows.ts'
 export { chartTexts } from '../record/charts/texts.ts'
+export { createFreezeMark } from '../record/past-runs/run-chart.ts'
 export { PullArrows, PullLegend } from '../record/pull/Pull.tsx'
 export { type PlanePoint, scalePlanePoint } from '../record/pull/plane.ts'

@@ -76,7 +76,8 @@ export default function StepPanels({
   })
   const hasWorkerLines = charts.some(
     (chart) =>
-      names.includes(chart.name) && chart.listLines(workerLines).some(({ rank }) => rank !== null),
+      names.includes(chart.name) &&
+      chart.listLines(workerLines).some(({ rank }) => rank !== undefined),
   )
   return (
     <>

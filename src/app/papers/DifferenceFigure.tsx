@@ -3,7 +3,7 @@
  * It is a table, so that a screen reader gets the same numbers.
  */
 
-import { chooseAxisTicks, toAxisFraction } from '../../library/index.ts'
+import { chooseForestScale } from '../../library/index.ts'
 import type { Difference, Experiment } from './findings.ts'
 import { formatDifference, formatSigned, paperTexts as texts } from './texts.ts'
 
@@ -14,15 +14,8 @@ type Scale = (points: number) => string
 
 export function DifferenceFigure({ experiments }: { experiments: readonly Experiment[] }) {
   const allDifferences = experiments.flatMap(({ differences }) => differences)
-  const values = allDifferences.flatMap(({ mean, interval, published = 0 }) => [
-    mean,
-    published,
-    ...(interval ?? []),
-  ])
-  const range = { min: Math.min(0, ...values), max: Math.max(0, ...values) }
-  const isLogAxis = false
-  const { domain, ticks } = chooseAxisTicks(range, { log: isLogAxis, count: 4 })
-  const scale: Scale = (points) => `${100 * toAxisFraction(domain, isLogAxis, points)}%`
+  const { ticks, toFraction } = chooseForestScale(allDifferences, 4)
+  const scale: Scale = (points) => `${100 * toFraction(points)}%`
   const hasPublished = allDifferences.some(({ published }) => published !== undefined)
   return (
     <table className="differences">

@@ -7,15 +7,12 @@ import { Button } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { getErrorMessage } from '../../engine/index.ts'
-import { getWorkerColor } from '../base/theme.ts'
 import { isCifarAvailable } from '../lab/lessons/edition.ts'
 import { useLab } from '../lab/store.ts'
-import { accuracyChart } from '../record/charts/accuracy.ts'
 import { LineChartCard } from '../record/charts/drawing/LineChartCard.tsx'
-import type { ChartLine } from '../record/charts/drawing/props.ts'
 import type { Race, RacesByDataset } from './findings.ts'
 import { trainRace } from './race.ts'
-import { describeRace, listRaceRows, type RaceCurves, TARGET_KEY } from './race-results.ts'
+import { describeRace, describeRaceChart, type RaceCurves } from './race-results.ts'
 import { paperTexts } from './texts.ts'
 
 const texts = paperTexts.race
@@ -93,42 +90,10 @@ function useRace(races: RacesByDataset) {
   return { startedRace, start, stop: () => endRace({ kind: 'stopped' }) }
 }
 
-const lossChart = {
-  title: texts.loss,
-  help: texts.lossHelp,
-  format: (loss: number) => loss.toFixed(2),
-}
-const targetLine: ChartLine = {
-  key: TARGET_KEY,
-  name: texts.target,
-  rank: null,
-  color: 'var(--dim)',
-  width: 1,
-  dash: '4 3',
-  sparse: true,
-}
-
-function RaceChart({ race, curves }: { race: Race; curves: RaceCurves }) {
-  const hasTarget = race.targetLoss !== undefined
-  const lines = race.runs.map(
-    ({ name }, runIndex): ChartLine => ({
-      key: String(runIndex),
-      name,
-      rank: null,
-      color: getWorkerColor(runIndex),
-      width: 2.5,
-      sparse: true,
-    }),
-  )
-  return (
-    <LineChartCard
-      {...(hasTarget ? lossChart : { ...accuracyChart, help: texts.accuracyHelp, fromZero: false })}
-      rows={listRaceRows(race, curves)}
-      lines={hasTarget ? [...lines, targetLine] : lines}
-      xUnit={texts.steps}
-      xEnd={hasTarget ? undefined : race.runs[0].config.steps}
-      emptyText={texts.preparing}
-      isStale={false}
-    />
-  )
-}
+const RaceChart = ({ race, curves }: { race: Race; curves: RaceCurves }) => (
+  <LineChartCard
+    chart={describeRaceChart(race, curves)}
+    help={race.targetLoss === undefined ? texts.accuracyHelp : texts.lossHelp}
+    emptyText={texts.preparing}
+  />
+)

@@ -4,6 +4,7 @@
  */
 
 import type { StoredConfig } from '../../engine/index.ts'
+import type { ForestRow } from '../../library/index.ts'
 
 /** A mean over seeds. `interval` is its 95 % confidence interval, which one seed does not have. */
 interface SeedStatistics {
@@ -31,11 +32,7 @@ export interface SpeedupSeries {
 }
 
 /** A difference of test accuracy in percentage points, between runs with the same seed. */
-export interface Difference extends SeedStatistics {
-  title: string
-  /** the difference that the paper reports */
-  published?: number
-}
+export type Difference = ForestRow & SeedStatistics
 
 export interface Experiment {
   title: string

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { resolveStored } from '../../engine/index.ts'
 import file from './findings.json'
 import type { Findings, Race } from './findings.ts'
-import { describeRace, listRaceRows } from './race-results.ts'
+import { describeRace, describeRaceChart } from './race-results.ts'
 
 const findings = file as unknown as Findings
 const runs = ['1 worker', '2 workers', '4 workers'].map((name) => ({ name })) as Race['runs']
@@ -22,11 +22,12 @@ it('names the steps and the speedup of each run, and one that misses the target'
 })
 
 it('draws the target across all curves, and nothing before the first one', () => {
-  expect(listRaceRows({ runs, targetLoss: 1 }, [[], [], []])).toEqual([])
-  const rows = listRaceRows({ runs, targetLoss: 1 }, [createCurve(500), [], []])
-  expect([rows[0], rows.at(-1)]).toMatchObject([
-    { x: 0, target: 1 },
-    { x: 1_000, target: 1 },
+  const listTarget = (curves) =>
+    describeRaceChart({ runs, targetLoss: 1 }, curves).lines.at(-1).points
+  expect(listTarget([[], [], []])).toEqual([])
+  expect(listTarget([createCurve(500), [], []])).toEqual([
+    { x: 0, y: 1 },
+    { x: 1_000, y: 1 },
   ])
 })
 

@@ -1,31 +1,49 @@
 /*
- * Turns the curves of a *race*, in which competing runs train side by side, into the rows of a
- * chart and a sentence.
+ * Turns the curves of a *race*, in which competing runs train side by side, into a chart
+ * and a sentence.
  */
 
 import { findStepsToLoss, smoothLosses } from '../../cluster/index.ts'
+import type { LineChart } from '../../library/index.ts'
 import { formatCount, formatPercent } from '../base/format.ts'
-import type { ChartRow } from '../record/charts/rows.ts'
+import { accuracyChart, percentAxis } from '../record/charts/accuracy.ts'
 import type { Race } from './findings.ts'
 import type { RacePoint } from './race.ts'
+import { paperTexts } from './texts.ts'
+
+const texts = paperTexts.race
 
 /** For each run of the race, its evaluations so far. */
 export type RaceCurves = readonly (readonly RacePoint[])[]
 
-export const TARGET_KEY = 'target'
-
-/** Returns the rows of the chart, in which each run's values have its index as their key. */
-export function listRaceRows({ targetLoss }: Race, curves: RaceCurves): ChartRow[] {
-  const rows = curves.flatMap((curve, runIndex): ChartRow[] =>
-    targetLoss === undefined
-      ? curve.map(({ step, accuracy }) => ({ x: step, step, [runIndex]: 100 * accuracy }))
-      : smoothLosses(curve).map(({ step, loss }) => ({ x: step, step, [runIndex]: loss })),
-  )
-  rows.sort((a, b) => a.x - b.x)
-  const lastRow = rows.at(-1)
-  if (targetLoss === undefined || !lastRow) return rows
-  const createTargetRow = (step: number) => ({ x: step, step, [TARGET_KEY]: targetLoss })
-  return [createTargetRow(0), ...rows, createTargetRow(lastRow.x)]
+/** A race to a target loss shows the loss and that target, and any other the accuracy. */
+export function describeRaceChart({ runs, targetLoss }: Race, curves: RaceCurves): LineChart {
+  const lines = curves.map((curve, runIndex) => ({
+    name: runs[runIndex].name,
+    width: 2.5,
+    points:
+      targetLoss === undefined
+        ? curve.map(({ step, accuracy }) => ({ x: step, step, y: 100 * accuracy }))
+        : smoothLosses(curve).map(({ step, loss }) => ({ x: step, step, y: loss })),
+  }))
+  if (targetLoss === undefined) {
+    const x = { label: texts.steps, end: runs[0].config.steps }
+    return { title: accuracyChart.title, x, y: percentAxis, lines }
+  }
+  const lastStep = Math.max(0, ...lines.map(({ points }) => points.at(-1)?.x ?? 0))
+  const targetLine = {
+    name: texts.target,
+    color: 'var(--dim)',
+    width: 1,
+    dash: '4 3',
+    points: lastStep > 0 ? [0, lastStep].map((x) => ({ x, y: targetLoss })) : [],
+  }
+  return {
+    title: texts.loss,
+    x: { label: texts.steps },
+    y: { label: '', format: (loss) => loss.toFixed(2) },
+    lines: [...lines, targetLine],
+  }
 }
 
 export function describeRace({ runs, targetLoss }: Race, curves: RaceCurves): string {

@@ -49,6 +49,9 @@ export const paperTexts = {
   } satisfies Record<PaperId, string>,
   speedups: {
     speedup: 'speedup',
+    linear: 'linear speedup',
+    titles: { workers: 'More workers', period: 'Rarer averages' },
+    help: 'The bands are 95 % confidence intervals over the seeds.',
     axes: { workers: 'workers', period: 'steps between averages' },
     captions: {
       workers:

@@ -14,8 +14,8 @@ import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { type LabState, useLab } from '../../lab/store.ts'
+import type { WorkerLine } from '../../record/charts/chart.ts'
 import { resolveXAxis } from '../../record/charts/chart.ts'
-import type { ChartLine } from '../../record/charts/drawing/props.ts'
 import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
 import { listCharts, listEmbeddableCharts } from '../../record/charts/index.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
@@ -146,7 +146,7 @@ function SmoothingControl() {
 const MAX_WORKERS_WITH_FULL_NAMES = 6
 
 /** The legend of the workers, and the controls for smoothing and the x axis. */
-export function ChartBar({ workers: workerLines }: { workers: ChartLine[] }) {
+export function ChartBar({ workers: workerLines }: { workers: WorkerLine[] }) {
   const axis = useLab((state) => state.xAxis)
   const ownRank = useLab(findOwnRank)
   const stepOrRound = useLab(getShownProgressUnit)

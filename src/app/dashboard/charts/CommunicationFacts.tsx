@@ -4,10 +4,10 @@
  */
 
 import { getProgressUnit } from '../../../engine/index.ts'
+import type { ChartLine } from '../../../library/index.ts'
 import { formatBytes, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { communicationChart } from '../../record/charts/bytes.ts'
-import type { ChartRow } from '../../record/charts/rows.ts'
+import { formatMegabytes } from '../../record/charts/bytes.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { measureStepCost } from '../../record/metrics/step-times.ts'
@@ -20,26 +20,27 @@ const texts = chartTexts.communication
 interface Props {
   run: ShownRun
   metrics: MetricsStore
-  /** the chart's last row, which has the megabytes sent so far for each kind of message */
-  lastRow: ChartRow
+  /** the chart's lines, whose last points have the megabytes sent so far */
+  lines: readonly ChartLine[]
 }
 
-export function CommunicationFacts({ run, metrics, lastRow }: Props) {
-  // The chart has one stacked layer for each kind of message, and needs no lines of single workers.
-  const chartLayers = communicationChart
-    .listLines([])
-    .filter(({ key, isLayer }) => isLayer && lastRow[key] !== undefined)
+export function CommunicationFacts({ run, metrics, lines }: Props) {
+  const totals = lines
+    .map((line) => ({ ...line, megabytes: line.points.at(-1)?.y ?? Number.NaN }))
+    .filter(({ megabytes }) => !Number.isNaN(megabytes))
+  const findTotal = (lineName: string) => totals.find(({ name }) => name === lineName)?.megabytes
+  // The chart has one stacked layer for each kind of message.
+  const layers = totals.filter(({ isLayer }) => isLayer)
   return (
     <div className="communication-facts">
       <ul>
-        {chartLayers.map(({ key, name, color }) => (
-          <li key={key}>
-            <i style={{ background: color }} /> {name}{' '}
-            <b>{communicationChart.format(lastRow[key] ?? 0)}</b>
+        {layers.map(({ name, color, megabytes }) => (
+          <li key={name}>
+            <i style={{ background: color }} /> {name} <b>{formatMegabytes(megabytes)}</b>
           </li>
         ))}
-        {lastRow.control === undefined && <li>{texts.controlUnknown}</li>}
-        <UncompressedUpload run={run} megabytes={lastRow.uncompressed} />
+        {findTotal(texts.overhead.control) === undefined && <li>{texts.controlUnknown}</li>}
+        <UncompressedUpload run={run} megabytes={findTotal(texts.uncompressed)} />
       </ul>
       <StepCost run={run} metrics={metrics} />
     </div>
@@ -51,7 +52,7 @@ function UncompressedUpload({ run, megabytes }: { run: ShownRun; megabytes: numb
   if (megabytes === undefined) return <li>{texts.uncompressedUnknown}</li>
   return (
     <li>
-      <i className="dotted" /> {texts.uncompressed} <b>{communicationChart.format(megabytes)}</b>
+      <i className="dotted" /> {texts.uncompressed} <b>{formatMegabytes(megabytes)}</b>
     </li>
   )
 }

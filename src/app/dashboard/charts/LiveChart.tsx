@@ -5,6 +5,7 @@
 
 import { memo, useMemo } from 'react'
 import { findNextEvaluation, getProgressUnit } from '../../../engine/index.ts'
+import type { ChartMark, LineChart } from '../../../library/index.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
@@ -12,21 +13,16 @@ import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { communicationChart } from '../../record/charts/bytes.ts'
-import {
-  type Chart,
-  createWorkerLines,
-  listFreezeMarks,
-  resolveChartOptions,
-} from '../../record/charts/chart.ts'
+import { type Chart, createWorkerLines, type WorkerLine } from '../../record/charts/chart.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
-import type { ChartLine, EarlierLine } from '../../record/charts/drawing/props.ts'
-import { locateStep } from '../../record/charts/rows.ts'
+import { locateStep, type RowLine, type XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { listShownWorkers } from '../../record/cluster-view.ts'
 import { listDepartures } from '../../record/departures.ts'
 import { lacksAveragedCurve } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { getSummaryCurve, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
+import { chooseXAxis, describeRunChart } from '../../record/past-runs/run-chart.ts'
 import { CommunicationFacts } from './CommunicationFacts.tsx'
 
 /** Counters that change whenever a chart with this `redrawsOn` has new data. */
@@ -41,7 +37,7 @@ const NO_EARLIER_RUNS: NamedRun[] = []
 
 interface Props {
   chart: Chart
-  workerLines: ChartLine[]
+  workerLines: RowLine[]
   /** runs whose lines are drawn for comparison */
   earlierRuns?: NamedRun[]
   /** shown before the first run, ahead of the chart's help text */
@@ -54,83 +50,42 @@ export const LiveChart = memo(function LiveChart({
   earlierRuns = NO_EARLIER_RUNS,
   intro,
 }: Props) {
-  const xAxis = useLab((state) => state.xAxis)
-  const chosenSmoothing = useLab((state) => state.smoothing)
+  const chosenAxis = useLab((state) => state.xAxis)
+  const smoothing = useLab((state) => state.smoothing)
   const stepOrRound = useLab(getShownProgressUnit)
-  const { axis, smoothing, unit, xUnit } = resolveChartOptions(
-    chart,
-    { axis: xAxis, smoothing: chosenSmoothing },
-    stepOrRound,
-  )
+  const axis = chooseXAxis(chart, chosenAxis, stepOrRound)
   const { metrics, revision } = useLiveMetrics(revisionSelectors[chart.redrawsOn])
   const run = useLab((state) => state.run)
-  const config = run?.config
-  const parameterCount = run?.parameters ?? null
-  const workerCount = run?.workers.length ?? 0
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const rows = useMemo(
-    () =>
-      chart.buildRows(
-        metrics,
-        axis,
-        smoothing,
-        config && { config, parameters: parameterCount, workerCount },
-      ),
-    [chart, metrics, axis, smoothing, revision, config, parameterCount, workerCount],
-  )
-  const earlierLines = useMemo(
-    () =>
-      earlierRuns.map(
-        (run): EarlierLine => ({ ...run, points: getSummaryCurve(run, chart, axis, smoothing) }),
-      ),
-    [earlierRuns, chart, axis, smoothing],
-  )
   // A lesson's text may refer to the workers' lines, so they stay even beside earlier runs.
   const isInLesson = useLab(({ lesson }) => lesson !== null)
-  const showsLocalModels = chart.redrawsOn === 'evaluations' && lacksAveragedCurve(metrics)
-  const lines = useMemo(
-    () => listCurrentLines(chart, workerLines, isInLesson ? [] : earlierLines, showsLocalModels),
-    [chart, workerLines, isInLesson, earlierLines, showsLocalModels],
-  )
-  // The axis reaches to the planned end of the run, if that is known in its unit.
-  const hasEndedEarly = run?.phase === 'stopped' || run?.phase === 'failed'
-  const xEnd =
-    !hasEndedEarly && (axis === 'steps' || axis === 'epochs') ? config?.[axis] : undefined
-  // These marks show where workers left the run.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const departureMarks = useMemo(
-    () =>
-      (run ? listDepartures(run, metrics) : []).map(({ step, text }) => ({
-        x: locateStep(metrics, axis, step),
-        text,
-      })),
-    [run, metrics, axis, revision],
-  )
-  // A freeze is the step from which BatchNorm uses fixed statistics.
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const freezeMarks = useMemo(
-    () => config && listFreezeMarks(chart, config, metrics, axis),
-    [chart, config, metrics, axis, revision],
-  )
-  const referenceLines = useMemo(() => config && chart.listReferences?.(config), [chart, config])
+  const lineChart = useMemo(() => {
+    const lines = listCurrentLines(chart, workerLines, isInLesson ? [] : earlierRuns, metrics)
+    const traffic = run ? { ...run, workerCount: run.workers.length } : undefined
+    const view = { axis, smoothing, earlier: earlierRuns }
+    const described = describeRunChart(chart, { metrics, run: traffic, lines, stepOrRound }, view)
+    return run ? addProgress(described, run, metrics, axis) : described
+  }, [
+    chart,
+    workerLines,
+    isInLesson,
+    earlierRuns,
+    metrics,
+    revision,
+    run,
+    axis,
+    smoothing,
+    stepOrRound,
+  ])
   const emptyReason = useLab((state) => explainEmptyChart(chart, state))
   const isStale = useStaleSeconds() !== null
-  const lastRow = rows.at(-1)
-  const footer = chart === communicationChart && run && lastRow && (
-    <CommunicationFacts run={run} metrics={metrics} lastRow={lastRow} />
+  const footer = chart === communicationChart && run && metrics.stepCount > 0 && (
+    <CommunicationFacts run={run} metrics={metrics} lines={lineChart.lines} />
   )
   return (
     <LineChartCard
-      {...chart}
-      unit={unit}
-      rows={rows}
-      xEnd={xEnd}
-      incidents={departureMarks}
-      freezes={freezeMarks}
-      references={referenceLines}
-      lines={lines}
-      earlierLines={earlierLines}
-      xUnit={xUnit}
+      chart={lineChart}
+      help={chart.help}
       stepOrRound={stepOrRound}
       emptyText={!run && intro ? `${intro} ${emptyReason}` : emptyReason}
       isStale={isStale}
@@ -140,20 +95,45 @@ export const LiveChart = memo(function LiveChart({
 })
 
 /**
+ * Lets the x axis reach to the planned end of the run, if that is known in its unit, and marks where
+ * workers left.
+ */
+function addProgress(
+  chart: LineChart,
+  run: ShownRun,
+  metrics: MetricsStore,
+  axis: XAxis,
+): LineChart {
+  const hasEndedEarly = run.phase === 'stopped' || run.phase === 'failed'
+  const end =
+    !hasEndedEarly && (axis === 'steps' || axis === 'epochs') ? run.config[axis] : undefined
+  const departures = listDepartures(run, metrics).map(
+    ({ step, text }): ChartMark => ({
+      kind: 'incident',
+      x: locateStep(metrics, axis, step),
+      label: text,
+      color: 'var(--bad)',
+    }),
+  )
+  return { ...chart, x: { ...chart.x, end }, marks: [...(chart.marks ?? []), ...departures] }
+}
+
+/**
  * Lists the lines of the run on screen. Earlier runs show only their averaged model, so while any
  * is drawn, the run on screen is reduced to that line too.
- * @param showsLocalModels keeps the mean of the local models, since the averaged one has no curve
+ * If it has no curve, the mean of the local models stays.
  */
 function listCurrentLines(
   chart: Chart,
-  workerLines: ChartLine[],
-  earlierLines: EarlierLine[],
-  showsLocalModels: boolean,
-): ChartLine[] {
+  workerLines: RowLine[],
+  earlierRuns: readonly NamedRun[],
+  metrics: MetricsStore,
+): RowLine[] {
   const lines = chart.listLines(workerLines)
   const averagedLine = lines.find(({ key }) => key === 'averaged')
-  const hasEarlierCurve = earlierLines.some(({ points }) => points.length > 1)
-  if (!averagedLine || !hasEarlierCurve) return lines
+  const hasCurve = (run: NamedRun) => getSummaryCurve(run, chart, 'steps', 'off').length > 1
+  if (!averagedLine || !earlierRuns.some(hasCurve)) return lines
+  const showsLocalModels = lacksAveragedCurve(metrics)
   return lines.filter((line) => line === averagedLine || (showsLocalModels && line.key === 'mean'))
 }
 
@@ -205,7 +185,7 @@ export function explainMissingData({
 }
 
 /** Returns a chart line for each worker on screen, by rank. */
-export function useWorkerLines(): ChartLine[] {
+export function useWorkerLines(): WorkerLine[] {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
   const simulatedWorkerCount = useLab(countSimulatedWorkers)

@@ -8,13 +8,15 @@ import { Button, Group, NativeSelect, Slider } from '@mantine/core'
 import { useDocumentVisibility } from '@mantine/hooks'
 import { PauseIcon, PlayIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
+import type { ChartAxis, LineChart } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { accuracyChart } from '../../record/charts/accuracy.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import { accuracyByUploadChart } from '../../record/charts/upload-cost.ts'
+import { createFreezeMark } from '../../record/past-runs/run-chart.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
-import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
+import { cutRunAt, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
 import recordingsJson from './recorded-main-job.json'
 import {
   type RecordedAlgorithm,
@@ -53,13 +55,22 @@ export default function Recording({ algorithm, onRun }: Props) {
   const allFrames = chosenIds.flatMap((id) => recordings[id].frames)
   const largestDistance = Math.max(...allFrames.map(({ sketchedDistance }) => sketchedDistance))
   const allEvaluations = chosenIds.flatMap((id) => recordings[id].evaluations)
-  const lines = playedRuns.map((run) => ({ ...run, rank: null, width: 3, sparse: true }))
-  // A freeze is the point from which a run's BatchNorm layers use fixed statistics.
-  const listFreezes = (axis: 'epochs' | 'megabytes') =>
-    playedRuns.flatMap(({ id, color }) => {
+  const describeChart = (title: string, axis: 'epochs' | 'megabytes', x: ChartAxis): LineChart => ({
+    title,
+    x,
+    y: accuracyChart.y,
+    lines: playedRuns.map(({ name, color, dash, evaluations }) => ({
+      name,
+      color,
+      dash,
+      width: 3,
+      points: evaluations.map((one) => ({ x: one[axis], y: 100 * one.accuracy, step: one.step })),
+    })),
+    marks: playedRuns.flatMap(({ id, color }) => {
       const freeze = locateFreeze(recordings[id])
-      return freeze ? { x: freeze[axis], color } : []
-    })
+      return freeze ? createFreezeMark(freeze[axis], color) : []
+    }),
+  })
   const [firstSeed, secondSeed] = chosenIds.map((id) => recordings[id].seed)
   const [_comparisonRunId, algorithmRunId] = recordedPairs[algorithm]
   const algorithmName = recordedRuns[algorithmRunId].name
@@ -115,25 +126,19 @@ export default function Recording({ algorithm, onRun }: Props) {
           )
         })}
         <LineChartCard
-          {...accuracyChart}
+          chart={describeChart(accuracyChart.title, 'epochs', {
+            label: 'epochs of the recording',
+            end: RECORDED_EPOCHS,
+          })}
           help="Of the averaged model. All but the last evaluation use a sample of the test images."
-          rows={listAccuracyRows(playedRuns, 'epochs')}
-          lines={lines}
-          freezes={listFreezes('epochs')}
-          xUnit="epochs of the recording"
-          xEnd={RECORDED_EPOCHS}
-          emptyText=""
-          isStale={false}
         />
         <LineChartCard
-          {...accuracyByUploadChart}
-          rows={listAccuracyRows(playedRuns, 'megabytes')}
-          lines={lines}
-          freezes={listFreezes('megabytes')}
-          xUnit="MB uploaded per worker"
-          xEnd={Math.max(...allEvaluations.map(({ megabytes }) => megabytes))}
-          emptyText=""
-          isStale={false}
+          chart={describeChart(accuracyByUploadChart.title, 'megabytes', {
+            label: 'MB uploaded per worker',
+            log: true,
+            end: Math.max(...allEvaluations.map(({ megabytes }) => megabytes)),
+          })}
+          help={accuracyByUploadChart.help}
         />
       </div>
       <p className="dim">

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
+import { cutRunAt, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
 import file from './recorded-main-job.json'
 import {
   type RecordedRun,
@@ -39,20 +39,4 @@ it('shows runs with batches of different sizes at the same epoch', () => {
   expect([muon?.step, gmc?.step]).toEqual([390, 1_562])
   expect(muon?.epochs).toBeCloseTo(2)
   expect(gmc?.epochs).toBeCloseTo(2)
-})
-
-it('merges the accuracies of two runs in the order of their bytes', () => {
-  const evaluate = (megabytes: number, accuracy: number) => ({
-    step: 1,
-    epochs: 1,
-    megabytes,
-    accuracy,
-  })
-  const first = { key: 'first', evaluations: [evaluate(1, 0.25), evaluate(9, 0.75)] }
-  const second = { key: 'second', evaluations: [evaluate(4, 0.5)] }
-  expect(listAccuracyRows([first, second], 'megabytes')).toMatchObject([
-    { x: 1, first: 25 },
-    { x: 4, second: 50 },
-    { x: 9, first: 75 },
-  ])
 })

@@ -3,7 +3,6 @@
  * counted in epochs and not in steps.
  */
 
-import type { ChartRow } from '../../record/charts/rows.ts'
 import type { RecordedRun } from './recorded-runs.ts'
 
 export const RECORDED_EPOCHS = 7
@@ -37,21 +36,4 @@ export function locateFreeze(run: RecordedRun): { epochs: number; megabytes: num
     epochs: fractionBeforeFreeze * RECORDED_EPOCHS,
     megabytes: fractionBeforeFreeze * megabytes,
   }
-}
-
-export type PlayedRun = ReturnType<typeof cutRunAt>
-
-/** Builds chart rows with the accuracy of each run in percent, under the run's key, sorted by x. */
-export function listAccuracyRows(
-  runs: readonly (Pick<PlayedRun, 'evaluations'> & { key: string })[],
-  axis: 'epochs' | 'megabytes',
-): ChartRow[] {
-  const rows = runs.flatMap(({ key, evaluations }) =>
-    evaluations.map((evaluation) => ({
-      x: evaluation[axis],
-      step: evaluation.step,
-      [key]: 100 * evaluation.accuracy,
-    })),
-  )
-  return rows.sort((a, b) => a.x - b.x)
 }

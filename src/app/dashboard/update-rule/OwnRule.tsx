@@ -14,14 +14,11 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../../engine/index.ts'
-import { resolveDraftConfig } from '../../../library/index.ts'
-import { formatNumber } from '../../base/format.ts'
+import { type LineChart, resolveDraftConfig } from '../../../library/index.ts'
 import { getWorkerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLab } from '../../lab/store.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
-import type { ChartLine } from '../../record/charts/drawing/props.ts'
-import type { ChartRow } from '../../record/charts/rows.ts'
 import { RuleEditor } from './RuleEditor.tsx'
 import { updateRuleTexts } from './texts.ts'
 import { computeRuleDistances, TRIAL_STEPS, toRuleText } from './trial.ts'
@@ -50,20 +47,14 @@ function ConvergenceCard({ text }: { text: string }) {
     toRuleText(baseAlgorithm, choosePull({ algorithm: baseAlgorithm, topology })) ?? ''
   const ruleDistances = useDistances(text, topology)
   const baseDistances = useDistances(baseRuleText, topology)
-  const { rows, lines } = useMemo(
-    () => buildChartData(ruleDistances, baseDistances, baseAlgorithm),
+  const chart = useMemo(
+    () => describeChart(ruleDistances, baseDistances, baseAlgorithm),
     [ruleDistances, baseDistances, baseAlgorithm],
   )
   return (
     <LineChartCard
-      title={updateRuleTexts.trial}
+      chart={chart}
       help={updateRuleTexts.trialHelp}
-      xUnit="steps"
-      rows={rows}
-      lines={lines}
-      format={formatNumber}
-      formatTick={(value) => value.toExponential(0)}
-      logY
       emptyText={updateRuleTexts.trialEmpty}
       isStale={'problems' in compileRule(text)}
     />
@@ -88,39 +79,30 @@ function useDistances(text: string, topology: TopologyName): number[] {
   return distances
 }
 
-/** Only every second step is drawn. */
-const STEP_STRIDE = 2
-
-function buildChartData(
+function describeChart(
   ruleDistances: number[],
   baseDistances: number[],
   baseAlgorithm: AlgorithmConfig,
-): { rows: ChartRow[]; lines: ChartLine[] } {
-  const rows = Array.from({ length: TRIAL_STEPS / STEP_STRIDE }, (_, i): ChartRow => {
-    const step = i * STEP_STRIDE
-    return {
-      x: step + 1,
-      step: step + 1,
-      ...(ruleDistances[step] !== undefined && { userRule: ruleDistances[step] }),
-      ...(baseDistances[step] !== undefined && { baseAlgorithm: baseDistances[step] }),
-    }
-  })
-  const lines: ChartLine[] = [
-    {
-      key: 'baseAlgorithm',
-      name: findAlgorithm(baseAlgorithm)?.title ?? baseAlgorithm.id,
-      rank: null,
-      color: 'var(--dim)',
-      width: 1.5,
-      dash: '4 3',
-    },
-    {
-      key: 'userRule',
-      name: updateRuleTexts.ownRule,
-      rank: null,
-      color: getWorkerColor(0),
-      width: 2.5,
-    },
-  ]
-  return { rows, lines }
+): LineChart {
+  const toPoints = (distances: number[]) => distances.map((y, i) => ({ x: i + 1, y, step: i + 1 }))
+  return {
+    title: updateRuleTexts.trial,
+    x: { label: 'steps', end: TRIAL_STEPS },
+    y: { label: '', log: true, formatTick: (value) => value.toExponential(0) },
+    lines: [
+      {
+        name: findAlgorithm(baseAlgorithm)?.title ?? baseAlgorithm.id,
+        points: toPoints(baseDistances),
+        color: 'var(--dim)',
+        width: 1.5,
+        dash: '4 3',
+      },
+      {
+        name: updateRuleTexts.ownRule,
+        points: toPoints(ruleDistances),
+        color: getWorkerColor(0),
+        width: 2.5,
+      },
+    ],
+  }
 }

@@ -4,10 +4,23 @@
  */
 
 import { bitsPerCharacter, scores } from '../../../engine/index.ts'
+import type { ChartAxis } from '../../../library/index.ts'
 import { formatAxisValue, formatBits } from '../../base/format.ts'
 import { type Chart, listAggregateLines } from './chart.ts'
 import { buildResultRows } from './rows.ts'
 import { chartTexts } from './texts.ts'
+
+export const percentAxis: ChartAxis = {
+  label: '',
+  format: (value) => `${value.toFixed(1)} %`,
+  formatTick: (value) => `${value} %`,
+}
+
+export const bitsAxis: ChartAxis = {
+  label: chartTexts.languageModel.unit,
+  format: (value) => chartTexts.languageModel.bits(formatBits(value)),
+  formatTick: formatAxisValue,
+}
 
 /** The test accuracy of each local model and of the averaged model. */
 export const accuracyChart: Chart = {
@@ -15,9 +28,7 @@ export const accuracyChart: Chart = {
   appliesTo: 'classification',
   title: 'Test accuracy',
   help: 'Share of test examples that a model gets right. Each worker tests its local model; the averaged model is the mean of all of them. With differential privacy on your own data, each tab sees only the results on its own test examples. The band is the averaged model’s 95 % confidence interval, which is wide where few examples were tested.',
-  format: (value) => `${value.toFixed(1)} %`,
-  formatTick: (value) => `${value} %`,
-  fromZero: true,
+  y: { ...percentAxis, fromZero: true },
   marksBatchNormFreeze: true,
   canSmooth: true,
   redrawsOn: 'evaluations',
@@ -44,7 +55,7 @@ export const averagedAccuracyChart: Chart = {
   name: 'averaged',
   title: 'Accuracy of each run',
   help: 'Share of test examples that the averaged model, the mean of all workers’ models, gets right. Earlier runs have letters.',
-  fromZero: false,
+  y: percentAxis,
   // The last line is that of the averaged model, or that of the only worker.
   listLines: (workerLines) => accuracyChart.listLines(workerLines).slice(-1),
   summaryKey: undefined,
@@ -56,7 +67,7 @@ export const personalizedAccuracyChart: Chart = {
   name: 'personalized',
   title: 'Personalized accuracy',
   help: 'Accuracy of each worker’s local model on test examples of its own distribution: with its mix of classes, and with its feature skew. The baseline is training alone (the algorithm “Local only”).',
-  fromZero: false,
+  y: percentAxis,
   buildRows: (metrics, axis, smoothing, run) =>
     buildResultRows(
       metrics,
@@ -83,7 +94,7 @@ export const rSquaredChart: Chart = {
   appliesTo: 'regression',
   title: scores.regression.title,
   help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its local model on its own rows; the averaged model is tested on those of all, or with differential privacy in a room only on this tab’s.',
-  fromZero: false,
+  y: percentAxis,
   buildRows: (metrics, axis, smoothing, run) => {
     const hasR2 = metrics
       .listWorkers()
@@ -116,10 +127,8 @@ export const testBitsChart: Chart = {
   name: 'testBits',
   appliesTo: 'language-modeling',
   title: 'Test texts',
-  unit: chartTexts.languageModel.unit,
   help: 'The cross-entropy on texts that nobody trained on, in bits per character. Lower is better. Each worker tests its local model; the averaged model is the mean of all of them.',
-  format: (value) => chartTexts.languageModel.bits(formatBits(value)),
-  formatTick: formatAxisValue,
+  y: bitsAxis,
   canSmooth: true,
   redrawsOn: 'evaluations',
   buildRows: (metrics, axis, smoothing, run) =>

@@ -10,22 +10,19 @@ export const gradientAnglesChart: Chart = {
   name: 'angles',
   comparesWorkers: true,
   title: 'Gradient dissimilarity',
-  unit: 'angle',
   help: 'The angle between two workers’ gradients, and between the directions that their algorithm makes of them, over ten steps. 0° is the same way, 90° is unrelated, and more is opposed. Earlier runs show their directions.',
-  format: (value) => `${value.toFixed(0)}°`,
-  fromZero: true,
+  y: { label: 'angle', format: (value) => `${value.toFixed(0)}°`, fromZero: true },
   redrawsOn: 'sketches',
   buildRows: buildSketchRows,
   listLines: () => [
     {
       key: 'gradientAngle',
       name: 'gradients',
-      rank: null,
       color: 'var(--mean)',
       width: 1.5,
       dash: '3 4',
     },
-    { key: 'directionAngle', name: 'directions', rank: null, color: 'var(--accent)', width: 3 },
+    { key: 'directionAngle', name: 'directions', color: 'var(--accent)', width: 3 },
   ],
   summaryKey: 'directionAngle',
   explainEmpty: ({ config }, { maxStep, sketchCount }) => {
@@ -33,7 +30,7 @@ export const gradientAnglesChart: Chart = {
     if (reason) return reason
     const hasFinished = maxStep >= config.steps
     return hasFinished && sketchCount === 0
-      ? 'This run has no sketches. Earlier releases and the backends of TensorFlow.js make none.'
+      ? 'This run has no sketches. The backends of TensorFlow.js make none, and a stored run may lack them.'
       : null
   },
 }

@@ -12,11 +12,20 @@ import {
   type TrafficContext,
 } from '../metrics/traffic.ts'
 import type { Chart } from './chart.ts'
-import type { ChartLine } from './drawing/props.ts'
-import { type ChartRow, highKey, listDrawnSteps, locateStep, lowKey, type XAxis } from './rows.ts'
+import {
+  type ChartRow,
+  highKey,
+  listDrawnSteps,
+  locateStep,
+  lowKey,
+  type RowLine,
+  type XAxis,
+} from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 const MEGABYTE = 1e6
+
+export const formatMegabytes = (megabytes: number) => formatBytes(Math.round(megabytes * MEGABYTE))
 
 /**
  * The parts of the upload that workers report at every step. Control messages are counted only at
@@ -41,20 +50,18 @@ const partColors: Record<UploadPart, string> = {
 const texts = chartTexts.communication
 const partNames: Record<UploadPart, string> = { ...chartTexts.sentParts, ...texts.overhead }
 
-const lines: ChartLine[] = [
+const lines: RowLine[] = [
   ...uploadParts.map((part) => ({
     key: part,
     name: partNames[part],
-    rank: null,
     color: partColors[part],
     width: 8,
     isLayer: true,
   })),
-  { key: 'mean', name: texts.training, rank: null, color: 'var(--mean)', width: 1.25 },
+  { key: 'mean', name: texts.training, color: 'var(--mean)', width: 1.25 },
   {
     key: 'uncompressed',
     name: texts.uncompressed,
-    rank: null,
     color: 'var(--mean)',
     width: 1.5,
     dash: '1.5 3',
@@ -66,11 +73,13 @@ export const communicationChart: Chart = {
   name: 'bytes',
   comparesWorkers: true,
   title: 'Communication',
-  unit: 'upload per worker in MB',
   help: 'The bytes that a worker has uploaded, as the mean over all workers. The dotted line is the same without compression. Control messages are counted when the run ends, and top the last column.',
-  format: (megabytes) => formatBytes(Math.round(megabytes * MEGABYTE)),
-  formatTick: formatNumber,
-  fromZero: true,
+  y: {
+    label: 'upload per worker in MB',
+    format: formatMegabytes,
+    formatTick: formatNumber,
+    fromZero: true,
+  },
   redrawsOn: 'events',
   buildRows: (metrics, axis, _smoothing, run) => buildStackedRows(metrics, axis, run),
   listLines: () => lines,

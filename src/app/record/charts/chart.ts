@@ -2,19 +2,14 @@
  * Defines what a chart of a run consists of, and the lines and options that several charts share.
  */
 
-import {
-  findFreezeStep,
-  type RunConfig,
-  type StepOrRound,
-  type Task,
-} from '../../../engine/index.ts'
+import type { RunConfig, StepOrRound, Task } from '../../../engine/index.ts'
+import type { ChartAxis, ReferencePoint } from '../../../library/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { getWorkerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Smoothing } from '../metrics/smoothing.ts'
 import type { TrafficContext } from '../metrics/traffic.ts'
-import type { ChartLine, ChartProps, FreezeMark } from './drawing/props.ts'
-import { type ChartRow, locateStep, workerKey, type XAxis } from './rows.ts'
+import { type ChartRow, type RowLine, workerKey, type XAxis } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 /**
@@ -26,7 +21,7 @@ import { chartTexts } from './texts.ts'
  *       name: 'learning-rate',
  *       title: 'Learning rate',
  *       help: 'How far each worker follows its gradient.',
- *       format: formatNumber,
+ *       y: { label: '', format: formatNumber },
  *       redrawsOn: 'steps',
  *       buildRows: (metrics, axis, smoothing) =>
  *         buildStepRows(metrics, axis, smoothing, { columns: ['learningRate'] }),
@@ -34,12 +29,13 @@ import { chartTexts } from './texts.ts'
  *       summaryKey: 'mean',
  *     }
  */
-export interface Chart
-  extends Pick<
-    ChartProps,
-    'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'logY' | 'logX' | 'fromZero'
-  > {
+export interface Chart {
   name: string
+  title: string
+  /** what the chart shows, for people who see such a chart for the first time */
+  help: string
+  y: ChartAxis
+  logX?: boolean
   /**
    * The task whose runs have this chart, or 'clients' for cross-device runs. If absent, all runs
    * have it.
@@ -60,9 +56,9 @@ export interface Chart
     run?: TrafficContext,
   ): ChartRow[]
   /** Lists the lines to draw, given one line for each worker. */
-  listLines(workerLines: ChartLine[]): ChartLine[]
+  listLines(workerLines: RowLine[]): RowLine[]
   /** Lists published results to mark in the chart for comparison. */
-  listReferences?(config: RunConfig): ChartProps['references']
+  listReferences?(config: RunConfig): ReferencePoint[]
   /**
    * The key of the line that represents the whole run when a later run is compared with it. If
    * absent, that line is taken from the chart `summaryChartName`.
@@ -94,77 +90,41 @@ export interface Chart
 export const resolveXAxis = (chosenAxis: XAxis, stepOrRound: StepOrRound): XAxis =>
   stepOrRound === 'round' && chosenAxis === 'megabytes' ? 'steps' : chosenAxis
 
-/**
- * Returns the axis, smoothing and unit labels of a chart, given the user's choices.
- * @param stepOrRound whether the run counts steps or rounds
- */
-export function resolveChartOptions(
-  chart: Chart,
-  userChoice: { axis: XAxis; smoothing: Smoothing },
-  stepOrRound: StepOrRound,
-) {
-  const axis = chart.fixedAxis ?? resolveXAxis(userChoice.axis, stepOrRound)
-  const smoothing = chart.canSmooth ? userChoice.smoothing : 'off'
-  const units: string[] = []
-  if (chart.unit) units.push(chart.unit)
-  if (smoothing !== 'off') units.push(chartTexts.smoothing[smoothing])
-  const xUnit = axis === 'steps' ? `${stepOrRound}s` : chartTexts.xAxisUnits[axis]
-  return { axis, smoothing, unit: units.join(', ') || undefined, xUnit, stepOrRound }
-}
-
-/**
- * Returns the position at which BatchNorm freezes, if the chart marks it. On other axes than steps,
- * that position is known only once the run has reached it.
- */
-export function listFreezeMarks(
-  chart: Chart,
-  config: RunConfig,
-  metrics: MetricsStore,
-  axis: XAxis,
-): FreezeMark[] {
-  const step = chart.marksBatchNormFreeze ? findFreezeStep(config) : null
-  if (step === null) return []
-  if (axis === 'steps') return [{ x: step }]
-  return metrics.maxStep >= step ? [{ x: locateStep(metrics, axis, step) }] : []
-}
-
 const { lines: lineNames } = chartTexts
 
-export const meanLine: ChartLine = {
+export const meanLine: RowLine = {
   key: 'mean',
   name: lineNames.mean,
-  rank: null,
   color: 'var(--mean)',
   width: 2,
 }
-const worstLine: ChartLine = {
+const worstLine: RowLine = {
   key: 'worst',
   name: lineNames.worst,
-  rank: null,
   color: 'var(--mean)',
   width: 1.5,
   dash: '1.5 3',
 }
 // The line of the averaged model must be solid, because several lines of earlier runs are blue as
 // well and differ from it only by their dashes.
-const averagedModelLine: ChartLine = {
+const averagedModelLine: RowLine = {
   key: 'averaged',
   name: lineNames.averaged,
-  rank: null,
   color: 'var(--accent)',
   width: 3,
   sparse: true,
-  hasInterval: true,
 }
 
 /** Returns the lines of the worst, mean and averaged model. A run with one worker has none. */
-export const listAggregateLines = (workerLines: readonly ChartLine[]): ChartLine[] =>
+export const listAggregateLines = (workerLines: readonly RowLine[]): RowLine[] =>
   workerLines.length > 1 ? [worstLine, meanLine, averagedModelLine] : []
+
+export type WorkerLine = RowLine & { rank: number }
 
 /**
  * Creates a line for each worker from the workers' names, which are in the order of their ranks.
  */
-export const createWorkerLines = (names: readonly string[]): ChartLine[] =>
+export const createWorkerLines = (names: readonly string[]): WorkerLine[] =>
   names.map((name, rank) => ({
     key: workerKey(rank),
     name,

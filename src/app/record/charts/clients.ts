@@ -17,11 +17,13 @@ export const clientAccuracyChart: Chart = {
   name: 'clients',
   appliesTo: 'clients',
   title: 'Accuracy of the clients',
-  unit: 'of their own images',
   help: 'The accuracy of the global model on each client’s own images. A tenth of the clients are below the 10th percentile, and half are below the median. Where the lines are far apart, some people are served worse than others.',
-  format: formatPercent,
-  formatTick: (value) => `${Math.round(100 * value)} %`,
-  fromZero: true,
+  y: {
+    label: 'of their own images',
+    format: formatPercent,
+    formatTick: (value) => `${Math.round(100 * value)} %`,
+    fromZero: true,
+  },
   redrawsOn: 'evaluations',
   buildRows: (metrics, axis) => {
     // A line's key is also the name of its column in the metrics.
@@ -34,7 +36,6 @@ export const clientAccuracyChart: Chart = {
   listLines: () =>
     percentileLines.map((line) => ({
       ...line,
-      rank: null,
       color: 'var(--accent)',
       width: line.faint ? 1 : 2,
     })),

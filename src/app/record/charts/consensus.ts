@@ -15,12 +15,14 @@ export const consensusChart: Chart = {
   name: 'consensus',
   comparesWorkers: true,
   title: 'Consensus distance',
-  unit: 'log axis',
   help: 'How far the workers’ models are from their mean. Different data pull them apart; gossip brings them back together. It is exact at evaluations, which usually follow a round, and estimated from sketches before rounds.',
-  format: formatNumber,
-  formatTick: (value) =>
-    (value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatAxisValue(value),
-  logY: true,
+  y: {
+    label: 'log axis',
+    format: formatNumber,
+    formatTick: (value) =>
+      (value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatAxisValue(value),
+    log: true,
+  },
   redrawsOn: 'sketches',
   buildRows: (metrics, axis) => {
     const rowsByStep = new Map<number, ChartRow>()
@@ -51,7 +53,6 @@ export const consensusChart: Chart = {
     {
       key: 'sketchedDistance',
       name: 'before a round',
-      rank: null,
       color: 'var(--dim)',
       width: 1.25,
       sparse: true,
@@ -59,7 +60,6 @@ export const consensusChart: Chart = {
     {
       key: 'distance',
       name: 'at evaluations',
-      rank: null,
       color: 'var(--accent)',
       width: 2.5,
       sparse: true,

@@ -1,7 +1,7 @@
 /* The leaderboard's entries as reference points in the chart of accuracy against bytes. */
 
 import { findAlgorithm, type RunConfig, usesBackbone } from '../../../engine/index.ts'
-import type { ReferencePoint } from './drawing/props.ts'
+import type { ReferencePoint } from '../../../library/index.ts'
 
 /**
  * The settings that define the leaderboard's task. A run that differs in one of them cannot be

@@ -7,15 +7,14 @@ import {
   findDifferentialPrivacy,
   hasSecureAggregation,
 } from '../../../engine/index.ts'
-import { formatAxisValue, formatBits, formatNumber } from '../../base/format.ts'
+import { formatNumber } from '../../base/format.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
+import { bitsAxis } from './accuracy.ts'
 import { type Chart, meanLine } from './chart.ts'
-import type { ChartLine } from './drawing/props.ts'
-import { buildSharedValueRows, buildStepRows, type ChartRow, rawKey } from './rows.ts'
-import { chartTexts } from './texts.ts'
+import { buildSharedValueRows, buildStepRows, type ChartRow, type RowLine, rawKey } from './rows.ts'
 
 /** Draws several workers faintly, behind their mean. */
-const listLossLines = (workerLines: ChartLine[]) =>
+const listLossLines = (workerLines: RowLine[]) =>
   workerLines.length > 1
     ? [...workerLines.map((line) => ({ ...line, faint: true })), { ...meanLine, sparse: true }]
     : workerLines
@@ -50,9 +49,8 @@ export const trainingLossChart: Chart = {
   name: 'loss',
   appliesTo: 'classification',
   title: 'Training loss',
-  unit: 'nats',
   help: 'How wrong a worker is about the examples it trains on (cross-entropy). With ten classes, guessing gives 2.3; a perfect model gives 0. With secure aggregation, a tab sees its own worker’s loss, and at each evaluation the mean since the previous one.',
-  format: formatNumber,
+  y: { label: 'nats', format: formatNumber },
   canSmooth: true,
   redrawsOn: 'events',
   buildRows: createLossRowBuilder(1),
@@ -67,7 +65,7 @@ export const trainingLossChart: Chart = {
 export const squaredErrorChart: Chart = {
   ...trainingLossChart,
   appliesTo: 'regression',
-  unit: undefined,
+  y: { label: '', format: formatNumber },
   help: 'How wrong a worker is about the rows it trains on: half the mean squared error of the standardized target. Guessing the mean gives 0.5.',
 }
 
@@ -78,10 +76,8 @@ export const trainingBitsChart: Chart = {
   name: 'trainingBits',
   appliesTo: 'language-modeling',
   title: trainingLossChart.title,
-  unit: chartTexts.languageModel.unit,
   help: 'How wrong a worker is about the texts that it trains on.',
-  format: (value) => chartTexts.languageModel.bits(formatBits(value)),
-  formatTick: formatAxisValue,
+  y: bitsAxis,
   canSmooth: true,
   redrawsOn: 'events',
   buildRows: createLossRowBuilder(BITS_PER_NAT),

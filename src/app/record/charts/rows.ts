@@ -10,6 +10,7 @@ import {
   lacksLocalResults,
   type RunConfig,
 } from '../../../engine/index.ts'
+import { type ChartLine, hasValue, type LineStyle } from '../../../library/index.ts'
 import { downsampleLine } from '../metrics/downsample.ts'
 import {
   findUploadPerWorker,
@@ -52,11 +53,32 @@ export const workerKey = (rank: number) => `w${rank}`
 export const rawKey = (key: string) => `raw ${key}`
 
 /**
- * `lowKey` and `highKey` return the keys of the two edges of a band around a line: the worst and
- * best seed, the ends of a confidence interval, or the edges of a stacked layer.
+ * `lowKey` and `highKey` return the keys of the two edges of a band around a line: the ends of a
+ * confidence interval, or the edges of a stacked layer.
  */
 export const lowKey = (key: string) => `low ${key}`
 export const highKey = (key: string) => `high ${key}`
+
+/** A line whose values are in the rows, under `key`. */
+export interface RowLine extends LineStyle {
+  key: string
+  name: string
+  /** Only some rows have a value for it, and the line connects these instead of showing gaps. */
+  sparse?: boolean
+}
+
+export function readLine(rows: readonly ChartRow[], { key, sparse, ...line }: RowLine): ChartLine {
+  const [low, high, raw] = [lowKey(key), highKey(key), rawKey(key)]
+  const points = rows.map((row) => ({
+    x: row.x,
+    step: row.step,
+    y: row[key] ?? Number.NaN,
+    low: row[low],
+    high: row[high],
+    raw: row[raw],
+  }))
+  return { ...line, points: sparse ? points.filter(hasValue) : points }
+}
 
 /** Selects a value of each step: the sum of these columns, times `factor`. */
 interface StepValueSource {

@@ -5,9 +5,9 @@
  */
 
 import { getTask, type RunConfig, type Task, usesClientSampling } from '../../../engine/index.ts'
+import type { ChartPoint } from '../../../library/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
-import type { CurvePoint } from '../charts/drawing/props.ts'
 import { listCharts } from '../charts/index.ts'
 import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
@@ -35,7 +35,7 @@ export const getSummaryCurve = (
   { name, summaryChartName = name }: Pick<Chart, 'name' | 'summaryChartName'>,
   axis: XAxis,
   smoothing: Smoothing,
-): CurvePoint[] =>
+): ChartPoint[] =>
   (curves.get(summaryChartName) ?? []).map(({ x, y }) => ({
     x: x[axis],
     y: y[smoothing],

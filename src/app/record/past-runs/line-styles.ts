@@ -10,6 +10,8 @@ export interface RunLineStyle {
   dash: string
 }
 
+export const RUN_LINE_WIDTH = 1.75
+
 /**
  * More than six runs could not be told apart. The colors (styles.css) were chosen so that any two
  * differ by 0.14 in OKLab, also under simulated color blindness (Machado et al., 2009).

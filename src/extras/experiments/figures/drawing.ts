@@ -49,7 +49,11 @@ export const createText = (
 })
 
 /** A rectangle between two opposite corners. */
-export function createRectangle(color: string, [left, top]: Point, [right, bottom]: Point): Shape {
+export function createRectangle(
+  color: string,
+  [left, top]: Point,
+  [right, bottom]: Point,
+): Shape & { kind: 'area' } {
   const corner = (x: number, y: number): Point => [x, y]
   return {
     kind: 'area',

@@ -1,4 +1,11 @@
-import { chooseAxisTicks, toAxisFraction } from '../../../library/index.ts'
+import {
+  type ChartAxis,
+  chooseScale,
+  createScale,
+  type LineChart,
+  listBandOutline,
+  type Scale,
+} from '../../../library/index.ts'
 import {
   createLine,
   createText,
@@ -14,35 +21,6 @@ import { measureText } from './font.ts'
  * Lines differ in color, dashes and markers, so that they can be told apart in gray and by people
  * who are color-blind. Lengths are in points.
  */
-
-interface FigurePoint {
-  x: number
-  y: number
-  /** the ends of the band around the line */
-  low?: number
-  high?: number
-  /** text below the point */
-  label?: string
-}
-
-interface FigureLine {
-  name: string
-  points: readonly FigurePoint[]
-}
-
-interface FigureAxis {
-  /** the quantity on the axis, with its unit */
-  label: string
-  log?: boolean
-}
-
-export interface Figure {
-  /** The accessible name, for screen readers. */
-  title: string
-  x: FigureAxis
-  y: FigureAxis
-  lines: readonly FigureLine[]
-}
 
 /** The usual widths in points: a column of a page with two columns, and both together. */
 export const figureWidths = { column: 3.25 * 72, page: 6.75 * 72 }
@@ -117,16 +95,18 @@ export function getFigureLineStyle(lineIndex: number) {
 }
 
 /** Draws a figure. @param width in points, such as one of `figureWidths` */
-export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawing {
+export function drawFigure({ title, x, y, lines }: LineChart, width: number): Drawing {
   const points = lines.flatMap((line) => line.points)
   const isNarrow = width < MIN_WIDE_FIGURE_WIDTH
-  const xAxis = buildAxis(
+  const xAxis = fitScale(
     points.map((point) => point.x),
-    { log: x.log ?? false, count: isNarrow ? 4 : 8, isTight: true },
+    x,
+    { count: isNarrow ? 3 : 7, isTight: true },
   )
-  const yAxis = buildAxis(
+  const yAxis = fitScale(
     points.flatMap((point) => [point.low ?? point.y, point.y, point.high ?? point.y]),
-    { log: y.log ?? false, count: 5, isTight: false },
+    y,
+    { count: 4, isTight: false },
   )
   const legend = layOutLegend(lines, width)
   const left =
@@ -137,9 +117,9 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     width - Math.max(4, measureText(formatTick(xAxis.ticks.at(-1) ?? 0), SMALL_FONT_SIZE) / 2)
   const top = legend.height + 4
   const bottom = top + Math.round(isNarrow ? 0.56 * width : 0.36 * width)
-  const toPosition = (point: { x: number }, value: number): Point => [
+  const toPosition = (point: { x: number; y: number }): Point => [
     left + xAxis.toFraction(point.x) * (right - left),
-    bottom - yAxis.toFraction(value) * (bottom - top),
+    bottom - yAxis.toFraction(point.y) * (bottom - top),
   ]
 
   const grid = yAxis.ticks.flatMap((tick) => {
@@ -173,18 +153,14 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
       upwards: true,
     },
   ]
-  const bands = lines.flatMap(({ points }, i): Shape[] => {
-    const bandPoints = points.filter(({ low, high }) => low !== undefined && high !== undefined)
-    if (bandPoints.length < 2) return []
-    const edge = [
-      ...bandPoints.map((point) => toPosition(point, point.high as number)),
-      ...bandPoints.toReversed().map((point) => toPosition(point, point.low as number)),
-    ]
-    return [{ kind: 'area', points: edge, color: getFigureLineStyle(i).color, opacity: 0.16 }]
+  const bands = lines.flatMap((line, i): Shape[] => {
+    const outline = listBandOutline(line).map(toPosition)
+    if (outline.length <= 2) return []
+    return [{ kind: 'area', points: outline, color: getFigureLineStyle(i).color, opacity: 0.16 }]
   })
   const curves = lines.flatMap(({ points }, i): Shape[] => {
     const { color, dash, markAt } = getFigureLineStyle(i)
-    const positions = points.map((point) => toPosition(point, point.y))
+    const positions = points.map(toPosition)
     const texts = points.flatMap(({ label }, index) =>
       label
         ? createText(
@@ -215,41 +191,19 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
 }
 
 /**
- * Builds an axis for these values. `toFraction` maps a value to its position, from 0 to 1.
- * @param options with `isTight`, the axis ends at the largest value
+ * Space on paper is scarce, so a log axis ends at its values.
+ * @param options with `isTight`, a linear axis ends at its largest value too
  */
-function buildAxis(
+function fitScale(
   values: readonly number[],
-  { log, count, isTight }: { log: boolean; count: number; isTight: boolean },
-) {
+  { log, fromZero }: ChartAxis,
+  { count, isTight }: { count: number; isTight: boolean },
+): Scale {
   const [min, max] = [Math.min(...values), Math.max(...values)]
-  const { domain, ticks } =
-    log && min < max
-      ? { domain: [min, max], ticks: listLogTicks(min, max) }
-      : chooseAxisTicks({ min, max }, { log, count })
-  const [low, high] = isTight && max > domain[0] ? [domain[0], max] : domain
-  return {
-    ticks: ticks.filter((tick) => tick <= high),
-    toFraction: (value: number) =>
-      toAxisFraction([low, high], log, Math.min(high, Math.max(low, value))),
-  }
-}
-
-/**
- * Numbers between the ends of a logarithmic axis: powers of ten, with 2 and 5 between them if there
- * are few.
- */
-function listLogTicks(min: number, max: number): number[] {
-  const powers = Array.from(
-    { length: Math.ceil(Math.log10(max)) - Math.floor(Math.log10(min)) + 1 },
-    (_, i) => Math.floor(Math.log10(min)) + i,
-  )
-  const listTicks = (factors: readonly number[]) =>
-    powers
-      .flatMap((power) => factors.map((factor) => Number(`${factor}e${power}`)))
-      .filter((tick) => tick >= min && tick <= max)
-  const fineTicks = listTicks([1, 2, 5])
-  return fineTicks.length > 7 ? listTicks([1]) : fineTicks
+  if (log && min < max) return createScale([min, max], { log, count })
+  const scale = chooseScale({ min, max }, { log, fromZero, count })
+  const [start] = scale.domain
+  return isTight && max > start ? createScale([start, max], { log, count }) : scale
 }
 
 const formatTick = (tick: number) => tick.toLocaleString('en-US', { maximumSignificantDigits: 4 })
@@ -261,7 +215,7 @@ const FONT_WIDTH_MARGIN = 1.1
 
 /** Lays out the legend: a sample of each line with its name, in as many rows as they need. */
 function layOutLegend(
-  lines: readonly FigureLine[],
+  lines: LineChart['lines'],
   width: number,
 ): { shapes: Shape[]; height: number } {
   const rowHeight = FONT_SIZE + 3

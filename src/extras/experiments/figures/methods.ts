@@ -14,11 +14,10 @@ import {
   speeches,
   usesClientSampling,
 } from '../../../engine/index.ts'
-import { formatRuleInOneLine, labelRule } from '../../../library/index.ts'
+import { formatRuleInOneLine, type LineChart, labelRule } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import { computeDeviation, type TableRow } from '../sweep/table.ts'
 import type { RunRecord } from '../sweep/tuning.ts'
-import type { Figure } from './figure.ts'
 
 /*
  * A method is one line of a figure: runs with the same settings and different seeds, drawn as their
@@ -219,7 +218,7 @@ export const getCommonProgressUnit = (methods: readonly Method[]): StepOrRound =
     : 'step'
 
 export interface MethodFigure {
-  figure: Figure
+  figure: LineChart
   /** the text below the figure in a paper */
   caption: string
   /** why curves have fewer points than expected, and what to do; null if they do not */

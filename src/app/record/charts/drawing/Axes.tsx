@@ -4,7 +4,8 @@
 
 import { memo, type ReactNode } from 'react'
 import { CartesianGrid, Label, LineChart, XAxis, YAxis } from 'recharts'
-import type { ChartAxis } from './frame.ts'
+import type { Scale } from '../../../../library/index.ts'
+import type { YScale } from './frame.ts'
 
 /** Space for the axes around the lines, in pixels. */
 export const AXIS_MARGIN_PX = { left: 46, top: 6, right: 22, bottom: 34 }
@@ -24,15 +25,15 @@ export function computePlotArea(chart: {
 }
 
 interface YAxisProps {
-  y: ChartAxis
+  y: YScale
   formatY(value: number): string
-  xUnit: string
+  xLabel: string
 }
 
 interface Props extends YAxisProps {
   width: number
   height: number
-  x: ChartAxis
+  x: Scale
   formatX(value: number): string
   /** drawn between the axes, with the origin at the upper left corner of that area */
   children: ReactNode
@@ -61,7 +62,7 @@ export const Axes = ({ width, height, x, formatX, children, ...yAxisProps }: Pro
  * update brings a new array of ticks, and Recharts would render them again.
  */
 const YAxisAndGrid = memo(
-  ({ y, formatY, xUnit }: YAxisProps) => (
+  ({ y, formatY, xLabel }: YAxisProps) => (
     <>
       <CartesianGrid vertical={false} stroke="var(--grid)" />
       <YAxis
@@ -71,16 +72,16 @@ const YAxisAndGrid = memo(
         width={AXIS_MARGIN_PX.left}
         axisLine={false}
       />
-      <Label value={xUnit} position="bottom" offset={21} fill="var(--dim)" />
+      <Label value={xLabel} position="bottom" offset={21} fill="var(--dim)" />
     </>
   ),
   (previous, next) =>
     previous.formatY === next.formatY &&
-    previous.xUnit === next.xUnit &&
+    previous.xLabel === next.xLabel &&
     JSON.stringify(previous.y) === JSON.stringify(next.y),
 )
 
-const toRechartsAxisProps = ({ domain, ticks, log }: ChartAxis) =>
+const toRechartsAxisProps = ({ domain, ticks, log }: Scale) =>
   ({
     type: 'number',
     scale: log ? 'log' : 'linear',

@@ -1,11 +1,12 @@
 /*
- * Draws the lines of a chart as SVG paths: those of the run on screen, and those of earlier runs
- * that it is compared with. A "raw" line shows the measured values behind a smoothed one.
+ * Draws the lines of a chart as SVG paths. A "raw" line shows the measured values behind a smoothed
+ * one.
  */
 
+import { listBandOutline } from '../../../../library/index.ts'
 import { WorkerMarkers } from '../../../base/widgets/Marker.tsx'
-import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
-import { type ChartFrame, type ChartPoint, toPathData } from './frame.ts'
+import type { ChartFrame } from './frame.ts'
+import type { StyledLine } from './line-style.tsx'
 import {
   BAND_OPACITY,
   createLetterFilter,
@@ -15,48 +16,28 @@ import {
   RAW_LINE_OPACITY,
   RUN_LETTER_SIZE_PX,
 } from './marks.ts'
-import type { ChartLine, EarlierLine } from './props.ts'
+import { type PixelPoint, toPathData } from './path.ts'
 
-interface Props {
-  rows: ChartRow[]
-  lines: ChartLine[]
-  frame: ChartFrame
-}
-
-/** Draws each line as one path, together with its band, its raw values and its markers. */
-export function ChartLines({ rows, lines, frame }: Props) {
-  const rawLines = listRawLines(lines).filter(({ key }) =>
-    rows.some((row) => row[rawKey(key)] !== undefined),
-  )
-  const listPoints = (key: string) => rows.map((row) => frame.toPixels(row.x, row[key]))
-  const pointsByLine = lines.map(({ key, hasSeedBand, sparse, mayLeavePlot }) => {
-    if (!hasSeedBand && !sparse && !mayLeavePlot) return listPoints(key)
-    // Means over seeds, sparse lines and lines that may leave the plot connect the values that they
-    // have, instead of showing gaps.
-    const definedPoints = listPoints(key).filter((point) => point !== null)
-    return mayLeavePlot ? cutAtTop(definedPoints, frame) : definedPoints
+/** Draws bands at the back, then raw values, then the lines, and their symbols in front. */
+export function ChartLines({ lines, frame }: { lines: readonly StyledLine[]; frame: ChartFrame }) {
+  const pixelsByLine = lines.map(({ points, mayLeavePlot }) => {
+    const pixels = points.map(frame.toPixels)
+    return mayLeavePlot ? cutAtTop(pixels.filter(isDrawn), frame) : pixels
   })
-  const listBandOutline = (key: string) =>
-    [...listPoints(highKey(key)), ...listPoints(lowKey(key)).reverse()].filter(
-      (point) => point !== null,
-    )
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
-      {lines.map(
-        ({ key, color, hasSeedBand, hasInterval }) =>
-          (hasSeedBand || hasInterval) && (
-            <path
-              key={key}
-              d={toPathData(listBandOutline(key))}
-              fill={color}
-              fillOpacity={BAND_OPACITY}
-            />
-          ),
-      )}
-      {rawLines.map(({ key, color }) => (
+      {lines.map((line) => {
+        const outline = toPathData(listBandOutline(line).map(frame.toPixels))
+        return (
+          outline && (
+            <path key={line.key} d={outline} fill={line.color} fillOpacity={BAND_OPACITY} />
+          )
+        )
+      })}
+      {listRawLines(lines).map(({ key, color, points }) => (
         <path
           key={key}
-          d={toPathData(rows.map((row) => frame.toPixels(row.x, row[rawKey(key)])))}
+          d={toPathData(points.map(({ x, raw = Number.NaN }) => frame.toPixels({ x, y: raw })))}
           stroke={color}
           strokeOpacity={RAW_LINE_OPACITY}
         />
@@ -64,28 +45,28 @@ export function ChartLines({ rows, lines, frame }: Props) {
       {lines.map(({ key, color, width, dash, faint }, i) => (
         <path
           key={key}
-          d={toPathData(pointsByLine[i])}
+          d={toPathData(pixelsByLine[i])}
           stroke={color}
           strokeWidth={width}
           strokeDasharray={dash}
           strokeOpacity={faint ? 0.5 : undefined}
         />
       ))}
-      {lines.map((line, i) =>
-        line.rank === null
-          ? drawLonePoint(line, pointsByLine[i])
-          : drawMarkers(line.rank, line.color, pointsByLine[i]),
-      )}
+      {lines.map((line, i) => (
+        <Symbols key={line.key} line={line} pixels={pixelsByLine[i].filter(isDrawn)} />
+      ))}
     </g>
   )
 }
+
+const isDrawn = (point: PixelPoint | null) => point !== null
 
 /**
  * Cuts a rising line where it crosses the top of the plot, which is at y = 0 in pixels. A line that
  * is cut is drawn from the chart's origin, because even its first point may lie above the plot.
  */
-function cutAtTop(points: ChartPoint[], frame: ChartFrame): ChartPoint[] {
-  const pointsFromOrigin: ChartPoint[] = [[frame.xToPixel(0), frame.height], ...points]
+function cutAtTop(points: PixelPoint[], frame: ChartFrame): PixelPoint[] {
+  const pointsFromOrigin: PixelPoint[] = [[frame.xToPixel(0), frame.height], ...points]
   const firstIndexAbove = pointsFromOrigin.findIndex(([, y]) => y < 0)
   if (firstIndexAbove < 0) return points
   const [fromX, fromY] = pointsFromOrigin[firstIndexAbove - 1]
@@ -94,75 +75,32 @@ function cutAtTop(points: ChartPoint[], frame: ChartFrame): ChartPoint[] {
   return [...pointsFromOrigin.slice(0, firstIndexAbove), [crossingX, 0]]
 }
 
-/** Draws a few markers along a worker's line, at a different offset for each worker. */
-function drawMarkers(rank: number, color: string, points: (ChartPoint | null)[]) {
-  const hasMarker = createMarkerFilter(points.length, rank)
-  const markerPoints = points.filter(
-    (point, i): point is ChartPoint => point !== null && hasMarker(i),
-  )
-  return (
-    <WorkerMarkers
-      key={`marks of ${rank}`}
-      rank={rank}
-      color={color}
-      points={markerPoints}
-      scale={LINE_MARKER_SCALE}
-    />
-  )
-}
-
-/** Draws a dot if a line has only one value, because a path with one point is invisible. */
-function drawLonePoint({ key, color }: ChartLine, points: (ChartPoint | null)[]) {
-  const definedPoints = points.filter((point) => point !== null)
-  if (definedPoints.length !== 1) return null
-  const [x, y] = definedPoints[0]
-  return <circle key={key} cx={x} cy={y} r={3} fill={color} />
-}
-
-/** Draws the lines of earlier runs, each with the run's letter at a few points. */
-export function EarlierLines({
-  earlierLines,
-  frame,
-}: {
-  earlierLines: readonly EarlierLine[]
-  frame: ChartFrame
-}) {
-  return (
-    <g className="chart-lines" fill="none" strokeLinejoin="round">
-      {earlierLines.map(({ id, lineStyle, points }) => {
-        const pixelPoints = points.map(({ x, y }) => frame.toPixels(x, y))
-        const hasLetter = createLetterFilter(pixelPoints.length, lineStyle)
-        const letterPoints = pixelPoints.filter(
-          (point, i): point is ChartPoint => point !== null && hasLetter(i),
-        )
-        return (
-          <g key={id}>
-            {points.some(({ raw }) => raw !== undefined) && (
-              <path
-                d={toPathData(points.map(({ x, raw }) => frame.toPixels(x, raw)))}
-                stroke={lineStyle.color}
-                strokeOpacity={RAW_LINE_OPACITY}
-              />
-            )}
-            <path
-              d={toPathData(pixelPoints)}
-              stroke={lineStyle.color}
-              strokeWidth={1.75}
-              strokeDasharray={lineStyle.dash}
-            />
-            {/* A single text element with a position for each letter. */}
-            <text
-              className="run-letter"
-              x={letterPoints.map(([x]) => x).join(' ')}
-              y={letterPoints.map(([, y]) => y).join(' ')}
-              fontSize={RUN_LETTER_SIZE_PX}
-              fill={lineStyle.color}
-            >
-              {lineStyle.letter.repeat(letterPoints.length)}
-            </text>
-          </g>
-        )
-      })}
-    </g>
-  )
+/**
+ * Draws a worker's markers, or an earlier run's letters, at a few points of its line. Another line
+ * gets a dot if it has only one value, because a path with one point is invisible.
+ */
+function Symbols({ line, pixels }: { line: StyledLine; pixels: PixelPoint[] }) {
+  const { rank, letter, color } = line
+  if (rank !== undefined) {
+    const hasMarker = createMarkerFilter(pixels.length, rank)
+    const points = pixels.filter((_, i) => hasMarker(i))
+    return <WorkerMarkers rank={rank} color={color} points={points} scale={LINE_MARKER_SCALE} />
+  }
+  if (letter !== undefined) {
+    const hasLetter = createLetterFilter(pixels.length, letter)
+    const points = pixels.filter((_, i) => hasLetter(i))
+    // This is a single text element with a position for each letter.
+    return (
+      <text
+        className="run-letter"
+        x={points.map(([x]) => x).join(' ')}
+        y={points.map(([, y]) => y).join(' ')}
+        fontSize={RUN_LETTER_SIZE_PX}
+        fill={color}
+      >
+        {letter.repeat(points.length)}
+      </text>
+    )
+  }
+  return pixels.length === 1 && <circle cx={pixels[0][0]} cy={pixels[0][1]} r={3} fill={color} />
 }

@@ -6,15 +6,23 @@
 
 import { useElementSize } from '@mantine/hooks'
 import { type KeyboardEvent, type PointerEvent, useState } from 'react'
+import type { StepOrRound } from '../../../../engine/index.ts'
+import type { LineChart } from '../../../../library/index.ts'
 import { formatNumber } from '../../../base/format.ts'
-import { type ChartRow, highKey } from '../rows.ts'
 import { chartTexts } from '../texts.ts'
 import { AXIS_MARGIN_PX, computePlotArea } from './Axes.tsx'
-import { type ChartPosition, ChartTooltip, describeValues } from './ChartTooltip.tsx'
-import { type ChartFrame, computeFrame, type FrameInput } from './frame.ts'
+import { ChartTooltip } from './ChartTooltip.tsx'
+import { type ChartFrame, computeFrame } from './frame.ts'
 import { Plot } from './Plot.tsx'
-import type { ChartProps, EarlierLine } from './props.ts'
-import { resetZoom, setCursor, setZoom, useSharedAxes } from './shared-axis.ts'
+import {
+  describeReadings,
+  findLastPosition,
+  findStep,
+  listCursorPositions,
+  listReadings,
+  type Reading,
+} from './readings.ts'
+import { resetZoom, setCursor, setZoom, useSharedAxes, type Zoom } from './shared-axis.ts'
 
 /** The gap between the cursor's line and the tooltip. */
 const TOOLTIP_GAP_PX = 10
@@ -26,29 +34,29 @@ const MIN_DRAG_PX = 8
  */
 const MIN_ZOOM_FRACTION = 0.005
 
-/**
- * `incidents` (events such as a worker that left) and `freezes` (where BatchNorm freezes) are marks
- * on the x axis. They are only passed on to `Plot`, which draws them.
- */
-type Props = FrameInput &
-  Pick<ChartProps, 'title' | 'xUnit' | 'stepOrRound' | 'format' | 'incidents' | 'freezes'> & {
-    formatTick: ChartProps['format']
-  }
+interface Props {
+  chart: LineChart
+  stepOrRound: StepOrRound
+  zoom?: Zoom
+}
 
-export function InteractivePlot(props: Props) {
-  const { title, xUnit, stepOrRound = 'step', format, rows, lines, earlierLines, zoom } = props
+export function InteractivePlot({ chart, stepOrRound, zoom }: Props) {
+  const xUnit = chart.x.label
   const { ref, ...size } = useElementSize()
   const area = computePlotArea(size)
-  const frame = area && computeFrame(props, area)
+  const frame = area && computeFrame(chart, area, zoom)
   const cursorX = useSharedAxes(({ cursor }) => (cursor?.xUnit === xUnit ? cursor.x : null))
   const [dragStartX, setDragStartX] = useState<number | null>(null)
-  const positions = listCursorPositions(rows, earlierLines).filter(
-    ({ x }) => !zoom || (x >= zoom[0] && x <= zoom[1]),
+  const positions = listCursorPositions(chart).filter(
+    (x) => !zoom || (x >= zoom[0] && x <= zoom[1]),
   )
   const cursorPosition = cursorX === null ? undefined : findNearestPosition(positions, cursorX)
+  const hasCursor = cursorPosition !== undefined
   const hideCursor = () => setCursor(null)
-  const lastRow = rows.at(-1)
-  const screenReaderPosition = cursorPosition ?? lastRow
+  const lastPosition = findLastPosition(chart)
+  // Without a cursor, screen readers get the last values.
+  const readPosition = cursorPosition ?? lastPosition
+  const readings = readPosition === undefined ? [] : listReadings(chart, readPosition)
   const dragRangePx =
     frame && dragStartX !== null && cursorX !== null
       ? [dragStartX, cursorX].map(frame.xToPixel).sort((a, b) => a - b)
@@ -63,7 +71,7 @@ export function InteractivePlot(props: Props) {
     pointerType,
   }: PointerEvent) => {
     const { left, width } = currentTarget.getBoundingClientRect()
-    const x = frame?.fractionToX(Math.min(1, Math.max(0, (clientX - left) / width))) ?? 0
+    const x = frame?.x.fromFraction(Math.min(1, Math.max(0, (clientX - left) / width))) ?? 0
     setCursor({ xUnit, x })
     // On a touch screen, dragging moves the cursor and does not zoom.
     const isPrimaryPress = type === 'pointerdown' && button === 0
@@ -72,7 +80,7 @@ export function InteractivePlot(props: Props) {
     setDragStartX(x)
   }
   const zoomToPixels = (rangePx: number[]) => {
-    const [from, to] = rangePx.map((xPx) => frame?.fractionToX(xPx / frame.width) ?? 0)
+    const [from, to] = rangePx.map((xPx) => frame?.x.fromFraction(xPx / frame.width) ?? 0)
     if (to - from > MIN_ZOOM_FRACTION * to) setZoom(xUnit, [from, to])
   }
   const endDrag = () => {
@@ -83,7 +91,7 @@ export function InteractivePlot(props: Props) {
     const { key, ctrlKey, metaKey, altKey } = event
     // Keys with these modifiers are the browser's shortcuts.
     if (!frame || ctrlKey || metaKey || altKey) return
-    const index = cursorPosition ? positions.indexOf(cursorPosition) : positions.length
+    const index = hasCursor ? positions.indexOf(cursorPosition) : positions.length
     const indexByKey = {
       ArrowLeft: index - 1,
       ArrowRight: index + 1,
@@ -92,10 +100,10 @@ export function InteractivePlot(props: Props) {
     }
     const nextIndex: number | undefined = indexByKey[key as keyof typeof indexByKey]
     if (nextIndex !== undefined && positions.length > 0) {
-      setCursor({ xUnit, x: positions[Math.min(positions.length - 1, Math.max(0, nextIndex))].x })
+      setCursor({ xUnit, x: positions[Math.min(positions.length - 1, Math.max(0, nextIndex))] })
     } else if (key === '+' || key === '=') {
       // Each end of the axis moves halfway toward the cursor.
-      const cursorPx = cursorPosition ? frame.xToPixel(cursorPosition.x) : frame.width
+      const cursorPx = hasCursor ? frame.xToPixel(cursorPosition) : frame.width
       zoomToPixels([cursorPx / 2, (frame.width + cursorPx) / 2])
     } else if (key === '-') resetZoom(xUnit)
     else if (key === 'Escape') hideCursor()
@@ -108,15 +116,11 @@ export function InteractivePlot(props: Props) {
       ref={ref}
       className="plot"
       role="group"
-      aria-label={
-        lastRow
-          ? `${title} at ${stepOrRound} ${lastRow.step}: ${describeValues(lastRow, lines, [], format)}`
-          : title
-      }
+      aria-label={describeEnd(chart, lastPosition, stepOrRound)}
     >
       {frame && (
-        <Plot {...props} {...size} frame={frame}>
-          {cursorPosition && <Cursor position={cursorPosition} lines={lines} frame={frame} />}
+        <Plot chart={chart} {...size} frame={frame} zoom={zoom}>
+          {hasCursor && <Cursor x={cursorPosition} readings={readings} frame={frame} />}
           {dragRangePx && (
             <rect
               x={dragRangePx[0]}
@@ -132,13 +136,14 @@ export function InteractivePlot(props: Props) {
             className="plot-reader"
             role="slider"
             tabIndex={0}
-            aria-label={chartTexts.readValues(title)}
+            aria-label={chartTexts.readValues(chart.title)}
             aria-valuemin={0}
-            aria-valuemax={Math.max(lastRow?.x ?? 0, screenReaderPosition?.x ?? 0)}
-            aria-valuenow={screenReaderPosition?.x ?? 0}
+            aria-valuemax={Math.max(lastPosition ?? 0, readPosition ?? 0)}
+            aria-valuenow={readPosition ?? 0}
             aria-valuetext={
-              screenReaderPosition &&
-              `${formatNumber(screenReaderPosition.x)} ${xUnit}: ${describeValues(screenReaderPosition, lines, earlierLines, format)}`
+              readPosition === undefined
+                ? undefined
+                : `${formatNumber(readPosition)} ${xUnit}: ${describeReadings(chart, readings)}`
             }
             onPointerDown={handlePointer}
             onPointerMove={handlePointer}
@@ -152,20 +157,18 @@ export function InteractivePlot(props: Props) {
           />
         </Plot>
       )}
-      {frame && cursorPosition && (
+      {frame && hasCursor && (
         <div
           ref={(tooltip) =>
-            placeTooltip(tooltip, AXIS_MARGIN_PX.left + frame.xToPixel(cursorPosition.x))
+            placeTooltip(tooltip, AXIS_MARGIN_PX.left + frame.xToPixel(cursorPosition))
           }
           className="tooltip"
         >
           <ChartTooltip
-            position={cursorPosition}
-            lines={lines}
-            earlierLines={earlierLines}
-            xUnit={xUnit}
+            chart={chart}
+            x={cursorPosition}
+            readings={readings}
             stepOrRound={stepOrRound}
-            format={format}
           />
         </div>
       )}
@@ -186,48 +189,34 @@ function placeTooltip(tooltip: HTMLElement | null, cursorPx: number): void {
   tooltip.style.left = `${fitsRightOfCursor ? leftPxIfRightOfCursor : leftPxIfLeftOfCursor}px`
 }
 
-/** Draws a vertical line at the cursor, and a dot for each value there. */
-function Cursor({
-  position,
-  lines,
-  frame,
-}: {
-  position: ChartPosition
-  lines: Props['lines']
-  frame: ChartFrame
-}) {
-  const x = frame.xToPixel(position.x)
+/** Names the chart for screen readers, with the last values of the run on screen. */
+function describeEnd(chart: LineChart, lastPosition: number | undefined, stepOrRound: StepOrRound) {
+  if (lastPosition === undefined) return chart.title
+  const readings = listReadings(chart, lastPosition).filter(({ line }) => !line.letter)
+  const step = findStep(readings)
+  const position =
+    step === undefined ? `${formatNumber(lastPosition)} ${chart.x.label}` : `${stepOrRound} ${step}`
+  return `${chart.title} at ${position}: ${describeReadings(chart, readings)}`
+}
+
+/** Draws a vertical line at the cursor, and a dot for each value of the run on screen. */
+function Cursor({ x, readings, frame }: { x: number; readings: Reading[]; frame: ChartFrame }) {
+  const xPx = frame.xToPixel(x)
   return (
     <>
-      <line x1={x} x2={x} y2={frame.height} stroke="var(--axis)" />
-      {lines.map(({ key, color, isLayer }) => {
+      <line x1={xPx} x2={xPx} y2={frame.height} stroke="var(--axis)" />
+      {readings.map(({ line: { key, color, letter, isLayer }, point: { y, high = y } }) => {
         // In a stacked area chart, the dot sits on the layer's upper edge and not at its own value.
-        const dotKey = isLayer ? highKey(key) : key
-        const point = frame.toPixels(position.x, position[dotKey])
-        return point && <circle key={key} cx={point[0]} cy={point[1]} r={2.5} fill={color} />
+        const dot = !letter && frame.toPixels({ x, y: isLayer ? high : y })
+        return dot && <circle key={key} cx={dot[0]} cy={dot[1]} r={2.5} fill={color} />
       })}
     </>
   )
 }
 
-/**
- * Lists the positions that the cursor snaps to: the rows of the run on screen, and beyond its end
- * the points of the longest earlier run.
- */
-function listCursorPositions(
-  rows: readonly ChartRow[],
-  earlierLines: readonly EarlierLine[],
-): ChartPosition[] {
-  const endX = rows.at(-1)?.x ?? Number.NEGATIVE_INFINITY
-  const getEndX = ({ points }: EarlierLine) => points.at(-1)?.x ?? 0
-  const [longestLine] = earlierLines.toSorted((a, b) => getEndX(b) - getEndX(a))
-  const pointsBeyondEnd = (longestLine?.points ?? []).filter(({ x }) => x > endX)
-  return [...rows, ...pointsBeyondEnd.map(({ x }) => ({ x }))]
-}
-
-const findNearestPosition = (positions: readonly ChartPosition[], x: number) =>
-  positions.reduce<ChartPosition | undefined>(
+const findNearestPosition = (positions: readonly number[], x: number) =>
+  positions.reduce<number | undefined>(
     (best, position) =>
-      best && Math.abs(best.x - x) <= Math.abs(position.x - x) ? best : position,
+      best !== undefined && Math.abs(best - x) <= Math.abs(position - x) ? best : position,
     undefined,
   )

@@ -3,17 +3,17 @@
  * itself needs Recharts, and is loaded lazily.
  */
 
+import './line-chart.css'
 import { ActionIcon } from '@mantine/core'
 import { MaximizeIcon } from 'lucide-react'
-import { type ReactNode, useState } from 'react'
+import { lazy, memo, type ReactNode, Suspense, useEffect, useState } from 'react'
+import { logIgnored, type StepOrRound } from '../../../../engine/index.ts'
+import { hasValue, type LineChart } from '../../../../library/index.ts'
+import { Card } from '../../../base/widgets/Card.tsx'
 import { Dialog } from '../../../base/widgets/Dialog.tsx'
 import { chartTexts } from '../texts.ts'
+import { isAggregate, LineSample, listStyledLines, type StyledLine } from './line-style.tsx'
 import { resetZoom, useSharedAxes } from './shared-axis.ts'
-import './line-chart.css'
-import { lazy, memo, Suspense, useEffect } from 'react'
-import { logIgnored } from '../../../../engine/index.ts'
-import { Card } from '../../../base/widgets/Card.tsx'
-import type { ChartLine, ChartProps, EarlierLine } from './props.ts'
 
 /**
  * Resolves after the first contentful paint, or after 3 seconds in a browser that does not report
@@ -35,9 +35,16 @@ export const loadChartDrawing = () => firstPaint.then(() => import('./index.ts')
 
 const Plot = lazy(async () => ({ default: (await loadChartDrawing()).InteractivePlot }))
 
-const NO_EARLIER_LINES: EarlierLine[] = []
-
-interface Props extends ChartProps {
+interface Props {
+  chart: LineChart
+  /** what the chart shows, for people who see such a chart for the first time */
+  help: string
+  /** whether the `step` of a point counts steps (the default) or rounds */
+  stepOrRound?: StepOrRound
+  /** text that says what will appear here, while the chart is empty */
+  emptyText?: string
+  /** No metrics have arrived for a while, so the lines are drawn faintly. */
+  isStale?: boolean
   /** shown below the plot, instead of the legend */
   footer?: ReactNode
 }
@@ -47,70 +54,39 @@ interface Props extends ChartProps {
  * tooltip shows exact values.
  */
 export const LineChartCard = memo(function LineChartCard({
-  title,
-  unit,
+  chart,
   help,
-  xUnit,
-  stepOrRound,
-  rows,
-  lines,
-  earlierLines = NO_EARLIER_LINES,
-  format,
-  formatTick = format,
-  logY,
-  logX,
-  xEnd,
-  incidents,
-  freezes,
-  references,
-  fromZero,
+  stepOrRound = 'step',
   emptyText,
   isStale,
   footer,
 }: Props) {
+  const { title, x, y } = chart
   // Preload the drawing code, so that a later run has it even if the server is gone by then. A
   // failure is shown later, in place of the chart.
   useEffect(() => void loadChartDrawing().catch(logIgnored('page', 'loading the charts')), [])
-  const hasCurrentData = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
-  const hasAnyData = hasCurrentData || earlierLines.some(({ points }) => points.length > 0)
-  // A *freeze* marks the step from which BatchNorm uses fixed statistics.
-  const hasFreeze = hasAnyData && freezes !== undefined && freezes.length > 0
-  const zoom = useSharedAxes(({ zooms }) => zooms[xUnit])
+  const lines = listStyledLines(chart)
+  const currentLines = lines.filter(({ letter }) => !letter)
+  const hasCurrentData = currentLines.some(({ points }) => points.some(hasValue))
+  const hasAnyData = lines.some(({ points }) => points.some(hasValue))
+  const hasFreeze = hasAnyData && chart.marks?.some(({ kind }) => kind === 'freeze')
+  const zoom = useSharedAxes(({ zooms }) => zooms[x.label])
   const [isFullScreen, setIsFullScreen] = useState(false)
   const plot = hasAnyData && (
     <Suspense fallback={<div className="plot" />}>
-      <Plot
-        title={title}
-        xUnit={xUnit}
-        stepOrRound={stepOrRound}
-        rows={rows}
-        lines={lines}
-        earlierLines={earlierLines}
-        format={format}
-        formatTick={formatTick}
-        logY={logY}
-        logX={logX}
-        xEnd={xEnd}
-        incidents={incidents}
-        freezes={freezes}
-        references={references}
-        fromZero={fromZero}
-        zoom={zoom}
-      />
+      <Plot chart={chart} stepOrRound={stepOrRound} zoom={zoom} />
     </Suspense>
   )
   const zoomOutButton = zoom && (
-    <button type="button" className="plain small" onClick={() => resetZoom(xUnit)}>
+    <button type="button" className="plain small" onClick={() => resetZoom(x.label)}>
       {chartTexts.zoomOut}
     </button>
   )
   // The legend lists only aggregate lines, because the workers have their own legend below the
   // charts. A single line needs no legend, because the title names it.
-  const legendCandidates = footer ? [] : lines
+  const legendCandidates = footer ? [] : currentLines
   const aggregateLegendLines =
-    hasCurrentData && legendCandidates.length > 1
-      ? legendCandidates.filter(({ rank }) => rank === null)
-      : []
+    hasCurrentData && legendCandidates.length > 1 ? legendCandidates.filter(isAggregate) : []
   const legend = hasAnyData && (
     <span className="plot-tools">
       <LineLegend lines={aggregateLegendLines} />
@@ -130,7 +106,7 @@ export const LineChartCard = memo(function LineChartCard({
   return (
     <Card
       title={title}
-      unit={unit}
+      unit={y.label}
       help={[help, hasFreeze && chartTexts.freeze.help, chartTexts.zoomHelp]
         .filter(Boolean)
         .join(' ')}
@@ -142,27 +118,22 @@ export const LineChartCard = memo(function LineChartCard({
       {/*
        * The chart with a log x axis omits this note, because the chart beside it already shows it.
        */}
-      {hasFreeze && !logX && <p className="dim small">{chartTexts.freeze.sentence}</p>}
+      {hasFreeze && !x.log && <p className="dim small">{chartTexts.freeze.sentence}</p>}
       {!hasCurrentData && (
         <p className={hasAnyData ? 'empty beside-earlier' : 'empty'}>{emptyText}</p>
       )}
       <Dialog
         opened={isFullScreen}
         onClose={() => setIsFullScreen(false)}
-        title={unit ? `${title} (${unit})` : title}
+        title={y.label ? `${title} (${y.label})` : title}
         fullScreen
         className="full-plot"
       >
         <span className="plot-tools">
           <LineLegend
             lines={[
-              ...(lines.length > MAX_LEGEND_LINES ? aggregateLegendLines : legendCandidates),
-              ...earlierLines.map(({ id, name, lineStyle }) => ({
-                ...lineStyle,
-                key: id,
-                name,
-                width: 2,
-              })),
+              ...(currentLines.length > MAX_LEGEND_LINES ? aggregateLegendLines : legendCandidates),
+              ...lines.filter(({ letter }) => letter),
             ]}
           />
           {zoomOutButton}
@@ -179,23 +150,13 @@ export const LineChartCard = memo(function LineChartCard({
  */
 const MAX_LEGEND_LINES = 16
 
-function LineLegend({ lines }: { lines: Omit<ChartLine, 'rank'>[] }) {
+function LineLegend({ lines }: { lines: StyledLine[] }) {
   return (
     <span className="line-legend">
-      {lines.map(({ key, name, color, width, dash }) => (
-        <span key={key}>
-          <svg width="18" height="8" aria-hidden="true">
-            <line
-              x1="0"
-              x2="18"
-              y1="4"
-              y2="4"
-              stroke={color}
-              strokeWidth={width}
-              strokeDasharray={dash}
-            />
-          </svg>
-          <bdi>{name}</bdi>
+      {lines.map((line) => (
+        <span key={line.key}>
+          <LineSample line={line} />
+          <bdi>{line.name}</bdi>
         </span>
       ))}
     </span>

@@ -1,35 +1,26 @@
-import { type ChartRow, highKey, lowKey } from '../rows.ts'
-import { type ChartFrame, toPathData } from './frame.ts'
-import type { ChartLine } from './props.ts'
+import { listBandOutline } from '../../../../library/index.ts'
+import type { ChartFrame } from './frame.ts'
+import type { StyledLine } from './line-style.tsx'
+import { toPathData } from './path.ts'
 
 /** The bar of the last values, in pixels. It fits into the margin to the right of the plot. */
 const LAST_VALUES_BAR = { gap: 3, width: 14 }
 
-interface Props {
-  rows: ChartRow[]
-  layers: ChartLine[]
-  frame: ChartFrame
-}
-
 /**
- * Draws a stacked area chart, and to its right a stacked bar of the last row's values. A layer that
- * has a value only in the last row appears only in that bar.
+ * Draws a stacked area chart, and to its right a stacked bar of the last values. A layer that has a
+ * value only at the end appears only in that bar.
  */
-export function StackedLayers({ rows, layers, frame }: Props) {
-  const lastRow = rows.at(-1)
-  if (!lastRow) return null
-  const listEdgePoints = (key: string) =>
-    rows.map((row) => frame.toPixels(row.x, row[key])).filter((point) => point !== null)
-  return layers.map(({ key, color }) => {
-    const top = frame.toPixels(lastRow.x, lastRow[highKey(key)])
-    const bottom = frame.toPixels(lastRow.x, lastRow[lowKey(key)])
+export function StackedLayers({ layers, frame }: { layers: StyledLine[]; frame: ChartFrame }) {
+  return layers.map((layer) => {
+    const { x = 0, low = Number.NaN, high = Number.NaN } = layer.points.at(-1) ?? {}
+    const top = frame.toPixels({ x, y: high })
+    const bottom = frame.toPixels({ x, y: low })
     if (!top || !bottom) return null
     const [lastX, topY] = top
     const [, bottomY] = bottom
-    const outline = [...listEdgePoints(highKey(key)), ...listEdgePoints(lowKey(key)).reverse()]
     return (
-      <g key={key} className="chart-layer" fill={color}>
-        <path d={toPathData(outline)} fillOpacity={0.8} />
+      <g key={layer.key} className="chart-layer" fill={layer.color}>
+        <path d={toPathData(listBandOutline(layer).map(frame.toPixels))} fillOpacity={0.8} />
         <rect
           x={lastX + LAST_VALUES_BAR.gap}
           y={topY}

@@ -5,19 +5,17 @@ import './line-chart.css'
 import { expect, it } from 'vitest'
 import { runLineStyles } from '../../past-runs/line-styles.ts'
 import { createWorkerLines, meanLine } from '../chart.ts'
-import { rawKey } from '../rows.ts'
-import { type ExportedChart, renderChartsToSvg } from './chart-file.tsx'
+import { rawKey, readLine } from '../rows.ts'
+import { renderChartsToSvg } from './chart-file.tsx'
 import { RAW_LINE_OPACITY } from './marks.ts'
 
 const EVIL = `</text><img src=x onerror="alert('1')"> & var(--card)`
-const picture: ExportedChart = {
+const chartOf = (rows, lines) => ({
   title: 'T',
-  xUnit: 'steps',
-  rows: [],
-  lines: [],
-  earlierLines: [],
-  format: String,
-}
+  x: { label: 'steps' },
+  y: { label: '', format: String },
+  lines: lines.map((line) => readLine(rows, line)),
+})
 
 const parsed = (svg: string) =>
   new DOMParser().parseFromString(svg, 'image/svg+xml').documentElement
@@ -27,10 +25,7 @@ it('exports a standalone SVG in light colors from a dark page, and escapes its t
   const lines = createWorkerLines([EVIL, ...Array.from({ length: 9 }, (_, i) => `W${i}`)])
   const rows = [1, 2, 3].map((x) => ({ x, step: x, w0: x, w8: 2 * x }))
   const { svg, width, height } = renderChartsToSvg(
-    [
-      { ...picture, rows, lines },
-      { ...picture, title: 'U', rows, lines },
-    ],
+    [chartOf(rows, lines), { ...chartOf(rows, lines), title: 'U' }],
     EVIL,
   )
   delete document.documentElement.dataset.mantineColorScheme
@@ -56,7 +51,7 @@ it('exports a standalone SVG in light colors from a dark page, and escapes its t
 
 it('draws a line with its gaps, inside the axes', () => {
   const rows = [1, 2, 3, 4, 5].map((x) => ({ x, step: x, mean: x === 3 ? undefined : x }))
-  const file = parsed(renderChartsToSvg([{ ...picture, rows, lines: [meanLine] }]).svg)
+  const file = parsed(renderChartsToSvg([chartOf(rows, [meanLine])]).svg)
   const line = [...file.querySelectorAll('path')].find(
     (path) => path.getAttribute('d')?.match(/[ML]/g)?.join('') === 'MLML',
   )
@@ -70,20 +65,17 @@ it('draws a line with its gaps, inside the axes', () => {
 
 it('names each of six compared runs by a letter, on its line and in the legend', () => {
   const earlier = runLineStyles.map((lineStyle, i) => ({
-    id: `${i}`,
     name: `Run ${i}`,
-    lineStyle,
+    ...lineStyle,
     points: [1, 2, 3].map((x) => ({ x, y: i + x, raw: i })),
   }))
   const texts = [
-    ...parsed(renderChartsToSvg([{ ...picture, earlierLines: earlier }]).svg).querySelectorAll(
+    ...parsed(renderChartsToSvg([{ ...chartOf([], []), lines: earlier }]).svg).querySelectorAll(
       'text',
     ),
   ].map(({ textContent }) => textContent)
-  for (const { name, lineStyle } of earlier)
-    expect(texts).toEqual(
-      expect.arrayContaining([`${lineStyle.letter}: ${name}`, lineStyle.letter.repeat(3)]),
-    )
+  for (const { name, letter } of earlier)
+    expect(texts).toEqual(expect.arrayContaining([`${letter}: ${name}`, letter.repeat(3)]))
 })
 
 it('draws raw values behind smoothed lines, and with many workers only behind the aggregate lines', () => {
@@ -102,9 +94,8 @@ it('draws raw values behind smoothed lines, and with many workers only behind th
       )
     const rows = [1, 2].map((x) => ({ x, step: x, ...Object.fromEntries(values(x)) }))
     return (
-      renderChartsToSvg([{ ...picture, rows, lines }]).svg.split(
-        `stroke-opacity="${RAW_LINE_OPACITY}"`,
-      ).length - 1
+      renderChartsToSvg([chartOf(rows, lines)]).svg.split(`stroke-opacity="${RAW_LINE_OPACITY}"`)
+        .length - 1
     )
   }
   expect([1, 8, 9, 32].map(rawPaths)).toEqual([2, 9, 1, 1])

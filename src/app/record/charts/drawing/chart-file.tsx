@@ -1,35 +1,17 @@
 import { flushSync } from 'react-dom'
 import { createRoot } from 'react-dom/client'
+import { hasValue, type LineChart } from '../../../../library/index.ts'
 import { WorkerMarkers } from '../../../base/widgets/Marker.tsx'
 import { computePlotArea } from './Axes.tsx'
 import { computeFrame } from './frame.ts'
+import { listStyledLines } from './line-style.tsx'
 import { Plot } from './Plot.tsx'
-import type { ChartProps, EarlierLine } from './props.ts'
 
 /*
  * Exports charts as a standalone SVG file. The components of the screen draw them into an
  * off-screen element, always in light colors and with a legend of their own. The computed styles
  * are then written into the elements as attributes, because the file has no style sheets.
  */
-
-/** What is needed to draw one chart into a file. */
-export type ExportedChart = Pick<
-  ChartProps,
-  | 'title'
-  | 'unit'
-  | 'xUnit'
-  | 'rows'
-  | 'lines'
-  | 'format'
-  | 'formatTick'
-  | 'logY'
-  | 'logX'
-  | 'references'
-  | 'freezes'
-  | 'fromZero'
-> & {
-  earlierLines: EarlierLine[]
-}
 
 export interface SvgFile {
   svg: string
@@ -56,7 +38,7 @@ const MAX_LEGEND_WORKERS = 16
 const MAX_NAME_LENGTH = 60
 
 /** Draws charts into one SVG, two side by side, below an optional heading. */
-export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: string): SvgFile {
+export function renderChartsToSvg(charts: readonly LineChart[], heading?: string): SvgFile {
   const legends = charts.map(layOutLegend)
   const plotTop = TITLE_HEIGHT + Math.max(...legends.map(({ height }) => height))
   const gridTop = GAP + (heading === undefined ? 0 : 2 * GAP)
@@ -87,14 +69,14 @@ export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: st
                 {heading}
               </text>
             )}
-            {charts.map(({ title, unit }, i) => (
+            {charts.map(({ title, y }, i) => (
               <g
                 key={title}
                 transform={`translate(${GAP + (i % columnCount) * cellSize.x} ${gridTop + Math.floor(i / columnCount) * cellSize.y})`}
               >
                 <text className="chart-title" y={12}>
                   {title}
-                  {unit && <tspan className="chart-unit">{` ${unit}`}</tspan>}
+                  {y.label && <tspan className="chart-unit">{` ${y.label}`}</tspan>}
                 </text>
                 {legends[i].entries}
               </g>
@@ -103,10 +85,9 @@ export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: st
           {charts.map((chart) => (
             <Plot
               key={chart.title}
-              {...chart}
+              chart={chart}
               {...PLOT_SIZE}
               frame={computeFrame(chart, PLOT_AREA)}
-              formatTick={chart.formatTick ?? chart.format}
             />
           ))}
         </>,
@@ -129,23 +110,15 @@ export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: st
 }
 
 /** Lays out the legend of a chart, wrapped into as many lines as it needs. */
-function layOutLegend({ rows, lines, earlierLines }: ExportedChart) {
-  const linesWithData = lines.filter(
-    ({ key, rank }) =>
-      rows.some((row) => row[key] !== undefined) && (rank === null || rank < MAX_LEGEND_WORKERS),
+function layOutLegend(chart: LineChart) {
+  const entries = listStyledLines(chart).filter(
+    ({ points, rank = 0 }) => points.some(hasValue) && rank < MAX_LEGEND_WORKERS,
   )
-  const entries = [
-    ...linesWithData,
-    ...earlierLines.map(({ name, lineStyle }) => ({
-      ...lineStyle,
-      name: `${lineStyle.letter}: ${name}`,
-      rank: null,
-      width: 1.75,
-    })),
-  ]
   let x = 0
   let legendRow = 0
-  const entryElements = entries.map(({ name, rank, color, width, dash }, i) => {
+  const entryElements = entries.map((line) => {
+    const { key, rank, letter, color, width, dash } = line
+    const name = letter ? `${letter}: ${line.name}` : line.name
     const shortName = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name
     const entryWidth = LEGEND_TEXT_X + shortName.length * CHARACTER_WIDTH + LEGEND_ENTRY_GAP
     if (x > 0 && x + entryWidth > CHART_WIDTH) {
@@ -155,9 +128,8 @@ function layOutLegend({ rows, lines, earlierLines }: ExportedChart) {
     const transform = `translate(${x} ${TITLE_HEIGHT + 4 + legendRow * LEGEND_LINE_HEIGHT})`
     x += entryWidth
     return (
-      // biome-ignore lint/suspicious/noArrayIndexKey: names may be equal, and the legend is drawn once
-      <g key={i} transform={transform}>
-        {rank === null ? (
+      <g key={key} transform={transform}>
+        {rank === undefined ? (
           <line x2={20} stroke={color} strokeWidth={width} strokeDasharray={dash} />
         ) : (
           <WorkerMarkers rank={rank} points={[[10, 0]]} scale={0.72} />

@@ -4,8 +4,8 @@
  * for comparison, has that run's *letter*.
  */
 
-import { type RunLineStyle, runLineStyles } from '../../past-runs/line-styles.ts'
-import type { ChartLine } from './props.ts'
+import { runLineStyles } from '../../past-runs/line-styles.ts'
+import type { StyledLine } from './line-style.tsx'
 
 /** The number of markers along a worker's line. They make lines distinguishable without color. */
 const MARKERS_PER_LINE = 6
@@ -18,7 +18,7 @@ export const LINE_MARKER_SCALE = 0.72
 
 /** Opacity of the measured line behind a smoothed one. */
 export const RAW_LINE_OPACITY = 0.18
-/** Opacity of the band between the worst and the best seed. It is low because bands overlap. */
+/** Opacity of the band around a line. It is low because bands overlap. */
 export const BAND_OPACITY = 0.12
 const MAX_WORKERS_WITH_RAW_LINES = 8
 
@@ -26,20 +26,26 @@ const MAX_WORKERS_WITH_RAW_LINES = 8
  * Lists the smoothed lines that also show their raw values. With many workers, only the aggregate
  * lines (those without a `rank`) do, to keep the chart readable.
  */
-export function listRawLines(lines: readonly ChartLine[]): ChartLine[] {
+export function listRawLines(lines: readonly StyledLine[]): StyledLine[] {
   const hasManyWorkers =
-    lines.filter(({ rank }) => rank !== null).length > MAX_WORKERS_WITH_RAW_LINES
-  return lines.filter(({ rank }) => rank === null || !hasManyWorkers)
+    lines.filter(({ rank }) => rank !== undefined).length > MAX_WORKERS_WITH_RAW_LINES
+  return lines.filter(
+    ({ rank, points }) =>
+      (rank === undefined || !hasManyWorkers) && points.some(({ raw }) => raw !== undefined),
+  )
 }
 
 /**
- * Returns a function that says whether a worker's line has a mark at a row. The marks of different
- * workers are at different rows.
+ * Returns a function that says whether a worker's line has a marker at a point. The markers of
+ * different workers are at different points.
  */
-export function createMarkerFilter(rowCount: number, rank: number): (rowIndex: number) => boolean {
-  const interval = Math.max(1, Math.round(rowCount / MARKERS_PER_LINE))
+export function createMarkerFilter(
+  pointCount: number,
+  rank: number,
+): (pointIndex: number) => boolean {
+  const interval = Math.max(1, Math.round(pointCount / MARKERS_PER_LINE))
   const offset = Math.min(interval - 1, Math.round((rank * interval) / MARKERS_PER_LINE) % interval)
-  return (rowIndex) => rowIndex % interval === offset
+  return (pointIndex) => pointIndex % interval === offset
 }
 
 /**
@@ -48,7 +54,7 @@ export function createMarkerFilter(rowCount: number, rank: number): (rowIndex: n
  */
 export function createLetterFilter(
   pointCount: number,
-  { letter }: RunLineStyle,
+  letter: string,
 ): (pointIndex: number) => boolean {
   const interval = Math.max(1, Math.ceil(pointCount / LETTERS_PER_LINE))
   // Each run gets its own offset, strictly between 0 and 1 interval. That keeps letters off the

@@ -37,7 +37,7 @@ import {
   nameSpeedupTest,
 } from '../paper/text.ts'
 import { type ClaimResults, evaluateClaim } from '../paper/verdict.ts'
-import { drawDifferences } from './drawings.ts'
+import { drawDifferences, toForestRow } from './drawings.ts'
 
 export interface ReportedSweep {
   /** the file from which the summary was read */
@@ -84,7 +84,7 @@ export function buildReport(
     for (let number = 1; figures.has(fileName); number++)
       fileName = `${sweep.summary.name}-${number}.svg`
     if (comparisonResults.length > 0)
-      figures.set(fileName, renderSvg(drawDifferences(comparisonResults)))
+      figures.set(fileName, renderSvg(drawDifferences(comparisonResults.map(toForestRow))))
     if (curves) figures.set(fileName, renderSvg(drawFigure(curves.figure, figureWidths.page)))
     return formatSection(section, `${figuresFolder}/${fileName}`, includesRows)
   })

@@ -1,10 +1,10 @@
 import { Group } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import { adaptAxisNames, pageTexts } from '../../../../app/api/base.ts'
-import { accuracyChart, chartTexts, LineChartCard, resetAxes } from '../../../../app/api/charts.ts'
+import { chartTexts, LineChartCard, percentAxis, resetAxes } from '../../../../app/api/charts.ts'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
 import { getAxisLabel, getCommonProgressUnit } from '../../figures/methods.ts'
-import { buildSweepChart, MAX_DRAWN_CURVES, type PlottedCurve } from './curves.ts'
+import { buildSweepLines, MAX_DRAWN_CURVES, type PlottedCurve } from './curves.ts'
 import { FigureButton } from './FigureButton.tsx'
 import { resultTexts as texts } from './texts.ts'
 
@@ -29,32 +29,31 @@ export function SweepPlots({
   const drawnCurves = curves.slice(0, MAX_DRAWN_CURVES)
   const methods = drawnCurves.map(({ method }) => method)
   const progressUnit = getCommonProgressUnit(methods)
-  const { format, formatTick } = accuracyChart
-  const sharedProps = {
-    unit: texts.firstRows(drawnCurves.length, curves.length),
-    stepOrRound: progressUnit,
-    format,
-    formatTick,
-    emptyText: texts.empty,
-    isStale: false,
-  }
+  const y = { ...percentAxis, label: texts.firstRows(drawnCurves.length, curves.length) ?? '' }
   return (
     <>
       <div className="plots">
         <LineChartCard
-          {...sharedProps}
-          {...buildSweepChart(drawnCurves, xAxis)}
-          title={isRegression ? texts.r2Curves : texts.curves}
+          chart={{
+            title: isRegression ? texts.r2Curves : texts.curves,
+            x: { label: getAxisLabel(xAxis, methods).toLowerCase() },
+            y,
+            ...buildSweepLines(drawnCurves, xAxis),
+          }}
           help={texts.curvesHelp}
-          xUnit={getAxisLabel(xAxis, methods).toLowerCase()}
+          stepOrRound={progressUnit}
+          emptyText={texts.empty}
         />
         <LineChartCard
-          {...sharedProps}
-          {...buildSweepChart(drawnCurves, 'megabytes')}
-          title={isRegression ? texts.r2Bytes : texts.bytes}
+          chart={{
+            title: isRegression ? texts.r2Bytes : texts.bytes,
+            x: { label: getAxisLabel('megabytes', methods), log: true },
+            y,
+            ...buildSweepLines(drawnCurves, 'megabytes'),
+          }}
           help={texts.bytesHelp}
-          xUnit={getAxisLabel('megabytes', methods)}
-          logX
+          stepOrRound={progressUnit}
+          emptyText={texts.empty}
         />
       </div>
       <Group gap={8} justify="space-between">

@@ -3,11 +3,11 @@
  * This file turns them into chart data, and into the sentences that compare the rows.
  */
 
-import type { ChartLine, FreezeMark } from '../../../../app/api/charts.ts'
-import { type ChartRow, highKey, lowKey } from '../../../../app/api/charts.ts'
+import { createFreezeMark } from '../../../../app/api/charts.ts'
 import { describeCommonSettings } from '../../../../app/api/records.ts'
 import { getWorkerColor } from '../../../../app/api/widgets.ts'
 import { findFreezeStep, type RunConfig } from '../../../../engine/index.ts'
+import type { ChartMark, LineChart } from '../../../../library/index.ts'
 import {
   averageOverSeeds,
   type FigureAxisName,
@@ -51,57 +51,43 @@ export const toSweepCurve = (method: SweepMethod, rank: number): SweepCurve => (
   points: averageOverSeeds(method.runs),
 })
 
-/**
- * Returns chart data with the curves in percent. Rows of the table may have been evaluated at
- * different steps.
- */
-export function buildSweepChart(
+/** Returns a chart's lines in percent, each in a band from its worst seed to its best. */
+export function buildSweepLines(
   curves: readonly PlottedCurve[],
   axis: FigureAxisName = 'steps',
-): { rows: ChartRow[]; lines: ChartLine[]; freezes: FreezeMark[] } {
-  const rows = new Map<number, ChartRow>()
-  for (const { rank, points } of curves)
-    for (const point of points) {
-      const { step, mean, low, high } = point
-      const x = figureAxes[axis].getValue(point)
-      // A logarithmic axis cannot show runs that send nothing.
-      if (axis === 'megabytes' && x === 0) continue
-      const row = rows.get(x) ?? { x, step }
-      const key = String(rank)
-      rows.set(
-        x,
-        Object.assign(row, {
-          [key]: 100 * mean,
-          [lowKey(key)]: 100 * low,
-          [highKey(key)]: 100 * high,
-        }),
-      )
-    }
+): Pick<LineChart, 'lines' | 'marks'> {
   const lines = curves
     .filter(({ points }) => points.length > 0)
-    .map(({ rank, method, color = getWorkerColor(rank) }) => ({
-      key: String(rank),
+    .map(({ rank, method, color, points }) => ({
       name: method.name,
       rank,
       color,
       width: 1.75,
-      hasSeedBand: true,
+      points: points
+        .map((point) => ({
+          x: figureAxes[axis].getValue(point),
+          y: 100 * point.mean,
+          low: 100 * point.low,
+          high: 100 * point.high,
+          step: point.step,
+        }))
+        // A logarithmic axis cannot show runs that send nothing.
+        .filter(({ x }) => axis !== 'megabytes' || x > 0),
     }))
-  const freezes = curves.flatMap((curve) => findFreezeMark(curve, axis) ?? [])
-  return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines, freezes }
+  return { lines, marks: curves.flatMap((curve) => findFreezeMark(curve, axis) ?? []) }
 }
 
 /**
  * Finds where on the axis a run freezes BatchNorm. Every axis grows evenly with the steps, so the
  * last point gives the scale.
  */
-function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark | null {
+function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): ChartMark | null {
   const { rank, method, points, color = getWorkerColor(rank) } = curve
   const step = method.config && findFreezeStep(method.config)
   const lastPoint = points.at(-1)
   if (!step || !lastPoint || points.length < 2) return null
   const x = (figureAxes[axis].getValue(lastPoint) * step) / lastPoint.step
-  return x > 0 ? { x, color } : null
+  return x > 0 ? createFreezeMark(x, color) : null
 }
 
 const getRowScore = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { readSweepSummary } from '../../sweep/sweep-summary.ts'
-import { buildSweepChart, buildSweepCurves, sortItems } from '../results/curves.ts'
+import { buildSweepCurves, buildSweepLines, sortItems } from '../results/curves.ts'
 import { createRunningSweep } from './sweep.fixture.ts'
 
 it('a curve is the mean over the seeds, with a band from the worst to the best; trials do not count', () => {
@@ -22,11 +22,13 @@ it('leaves out steps at which a seed was not evaluated, and draws rows with step
       ? { ...run, curve: run.curve.map((point) => ({ ...point, step: point.step + 5 })) }
       : run
   })
-  const { rows, lines } = buildSweepChart(buildSweepCurves({ ...createRunningSweep, runs }))
-  expect(rows.map(({ step, 0: first, 1: second }) => [step, first, second])).toEqual([
-    [15, undefined, expect.closeTo(30)],
-    [20, 60, undefined],
-    [25, undefined, expect.closeTo(70)],
+  const { lines } = buildSweepLines(buildSweepCurves({ ...createRunningSweep, runs }))
+  expect(lines.map(({ points }) => points.map(({ step, y }) => [step, y]))).toEqual([
+    [[20, 60]],
+    [
+      [15, expect.closeTo(30)],
+      [25, expect.closeTo(70)],
+    ],
   ])
   expect(lines.map(({ name }) => name)).toEqual(['D-SUM', 'GT-DSUM'])
 })

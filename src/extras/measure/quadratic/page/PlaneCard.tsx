@@ -8,8 +8,9 @@ import { Group } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { useId, useState } from 'react'
 import { formatAxisValue } from '../../../../app/api/base.ts'
+import { toPathData } from '../../../../app/api/charts.ts'
 import { Card, Choice, getWorkerColor, WorkerMarkers } from '../../../../app/api/widgets.ts'
-import { chooseAxisTicks } from '../../../../library/index.ts'
+import { createScale } from '../../../../library/index.ts'
 import { quadraticMethodIds, quadraticMethods } from '../experiment.ts'
 import { computeOptimum, type QuadraticProblem } from '../problem.ts'
 import {
@@ -172,11 +173,7 @@ function AlgorithmPath({
   const lastIndex = pixels.length - 1
   return (
     <g>
-      <polyline
-        className="way"
-        points={pixels.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(' ')}
-        stroke={getWorkerColor(rank)}
-      />
+      <path className="way" d={toPathData(pixels)} stroke={getWorkerColor(rank)} />
       {MARKER_FRACTIONS[view].map((share) => {
         const [x, y] = pixels[Math.round(share * lastIndex)]
         return (
@@ -237,19 +234,15 @@ function placeLabel(kind: LandmarkProps['kind'], x: number, width: number, lineC
 }
 
 function Axes({ frame, height }: { frame: PlaneFrame; height: number }) {
-  const chooseVisibleTicks = ([low, high]: [number, number], count: number) => {
-    const { ticks } = chooseAxisTicks({ min: low, max: high }, { log: false, count })
-    return ticks.filter((tick) => tick >= low && tick <= high)
-  }
   const toPixels = (x: number, y: number): Point => frame.toPixels([x, y])
   return (
     <g>
-      {chooseVisibleTicks(frame.x, 6).map((tick) => (
+      {createScale(frame.x, { count: 5 }).ticks.map((tick) => (
         <text key={tick} x={toPixels(tick, 0)[0]} y={height + 14} textAnchor="middle">
           {formatAxisValue(tick)}
         </text>
       ))}
-      {chooseVisibleTicks(frame.y, 5).map((tick) => (
+      {createScale(frame.y, { count: 4 }).ticks.map((tick) => (
         <text key={tick} x={-6} y={toPixels(0, tick)[1] + 4} textAnchor="end">
           {formatAxisValue(tick)}
         </text>

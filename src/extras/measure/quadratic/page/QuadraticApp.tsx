@@ -9,17 +9,11 @@ import { readPageQuery } from '../../../../app/api/base.ts'
 import './quadratic.css'
 import { memo, useEffect, useMemo, useState } from 'react'
 import { formatCount, formatNumber } from '../../../../app/api/base.ts'
-import type { ChartLine, ChartRow } from '../../../../app/api/charts.ts'
 import { LineChartCard } from '../../../../app/api/charts.ts'
 import { Page } from '../../../../app/api/side-page.ts'
 import { HeadedTable } from '../../../../app/api/tables.ts'
-import {
-  AddressProblems,
-  Card,
-  getWorkerColor,
-  Marker,
-  SectionBoundary,
-} from '../../../../app/api/widgets.ts'
+import { AddressProblems, Card, Marker, SectionBoundary } from '../../../../app/api/widgets.ts'
+import type { ChartLine } from '../../../../library/index.ts'
 import {
   checkExperiment,
   type ExperimentText,
@@ -106,7 +100,7 @@ function useExperimentQuery() {
 }
 
 /** The most points in one line of a chart, so that drawing does not delay the controls. */
-const MAX_ROWS = 200
+const MAX_POINTS = 200
 /** Replaces a distance of zero, which a logarithmic axis cannot show. */
 const MIN_DISTANCE = 1e-9
 
@@ -130,49 +124,26 @@ function hasSameCurves(a: DistanceCardProps, b: DistanceCardProps): boolean {
 
 /** Distance to the optimum over the steps, for all algorithms with the same k. */
 const DistanceCard = memo(function DistanceCard(props: DistanceCardProps) {
-  const { rows, lines } = buildChartData(selectCurvesWithK(props))
-  return (
-    <LineChartCard
-      title={texts.distance(props.k)}
-      help={texts.distanceHelp}
-      xUnit="steps"
-      rows={rows}
-      lines={lines}
-      format={formatNumber}
-      formatTick={formatLogTick}
-      logY
-      emptyText={texts.computing}
-      isStale={false}
-    />
-  )
+  const chart = {
+    title: texts.distance(props.k),
+    x: { label: 'steps', end: props.shownCurves[0]?.experiment.steps },
+    y: { label: '', log: true, formatTick: formatLogTick },
+    lines: selectCurvesWithK(props).map(toChartLine),
+  }
+  return <LineChartCard chart={chart} help={texts.distanceHelp} emptyText={texts.computing} />
 }, hasSameCurves)
 
 const formatLogTick = (value: number) =>
   value < 1e-2 || value >= 1e4 ? value.toExponential() : formatNumber(value)
 
-function buildChartData(shownCurves: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } {
-  const steps = Math.max(0, ...shownCurves.map(({ experiment }) => experiment.steps))
-  const stepStride = Math.max(1, Math.ceil(steps / MAX_ROWS))
-  const rows: ChartRow[] = []
-  for (let step = 0; step <= steps; step += stepStride) {
-    const row: ChartRow = { x: step, step }
-    for (const { curve } of shownCurves)
-      if (step < curve.distances.length)
-        row[curve.method] = Math.max(MIN_DISTANCE, curve.distances[step])
-    rows.push(row)
-  }
-  const lines = shownCurves.map(({ curve }) => {
-    // Algorithms borrow the colors and markers of workers, which are chosen by rank.
-    const rank = quadraticMethodIds.indexOf(curve.method)
-    return {
-      key: curve.method,
-      name: quadraticMethods[curve.method].title,
-      rank,
-      color: getWorkerColor(rank),
-      width: 1.5,
-    }
-  })
-  return { rows, lines }
+function toChartLine({ curve, experiment }: ShownCurve): ChartLine {
+  const stepStride = Math.max(1, Math.ceil(experiment.steps / MAX_POINTS))
+  const points = []
+  for (let step = 0; step < curve.distances.length; step += stepStride)
+    points.push({ x: step, step, y: Math.max(MIN_DISTANCE, curve.distances[step]) })
+  // Algorithms borrow the colors and markers of workers, which are chosen by rank.
+  const rank = quadraticMethodIds.indexOf(curve.method)
+  return { name: quadraticMethods[curve.method].title, rank, width: 1.5, points }
 }
 
 const formatDistance = (value: number | null | undefined) =>
