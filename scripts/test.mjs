@@ -1,155 +1,110 @@
 // @ts-check
-// `npm test`: sets everything up, and runs the stages of a suite (test/suites.mjs). A stage's own
-// output goes to a log, which is printed only if it fails. The last line is `N passed, N failed`,
-// followed by `, N skipped` if there are any.
+// `npm test`: sets everything up, runs Vitest, Playwright and `npm run check`, and adds up their
+// reports. A unit test says that it is long with the tag `long`. Nearly all of Playwright's
+// scenarios are long, so there the short ones are tagged, with `@core`.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { inProject, remove } from '../setup/files.mjs'
-import { canWrite, projectFolder, runScript, SetupError, seconds, setUp } from '../setup/index.mjs'
+import { parseArgs } from 'node:util'
+import { inProject, readTextOrNull, remove } from '../setup/files.mjs'
+import { projectFolder, runScript, SetupError, setUp } from '../setup/index.mjs'
 import { allToolsets } from '../setup/packages.mjs'
-import {
-  addRunnerFailure,
-  createFailure,
-  formatCounts,
-  formatFailures,
-  formatSlowest,
-  hasFailed,
-  readResults,
-} from './test/results.mjs'
-import { listBatches } from './test/stages.mjs'
-import { chooseSuite } from './test/suites.mjs'
+import { configFlags } from '../setup/pages.mjs'
+import { addCounts, countPlaywright, countVitest, formatCounts } from './test/counts.mjs'
 
-/** @import { TestResult } from './test/results.mjs' */
-/** @import { Stage } from './test/stages.mjs' */
-/** @import { Suite } from './test/suites.mjs' */
+const GROUPS = ['node', 'browser', 'e2e', 'checks']
+const filters = {
+  short: { vitest: ['--tags-filter=!long'], playwright: ['--grep=@core'] },
+  long: { vitest: ['--tags-filter=long'], playwright: ['--grep-invert=@core'] },
+  all: { vitest: [], playwright: [] },
+}
 
-const MAX_LOG_LINES_SHOWN = 300
-const usualFolder = inProject('.cache/test-reports')
-const reportsFolder = canWrite(usualFolder)
-  ? usualFolder
-  : mkdtempSync(path.join(tmpdir(), 'tabswarm-reports-'))
+/** @typedef {keyof typeof filters} Length */
 
 await runScript(async () => {
-  const suite = chooseSuite(process.argv.slice(2))
-  if (suite.announcement) print(suite.announcement)
-  const setUpFailure = await setUpFor(suite)
-  const results = setUpFailure ? [setUpFailure] : await runSuite(suite)
-  print(...formatFailures(results), formatCounts(results))
-  process.exitCode = results.some(hasFailed) ? 1 : 0
-})
-
-/**
- * @param {Suite} suite
- * @returns {Promise<TestResult | null>} the failure, if there is one
- */
-async function setUpFor({ groups }) {
+  const { groups, length } = readFlags()
   const build = groups.includes('e2e')
-  const needs = {
+  const { chromium } = await setUp({
+    toolsets: allToolsets,
     build,
     chromium: build || groups.includes('browser'),
     speeches: build || groups.includes('node'),
-  }
-  try {
-    const { chromium } = await setUp({ ...needs, toolsets: allToolsets })
-    if (chromium) process.env.TABSWARM_CHROMIUM = chromium
-    return null
-  } catch (error) {
-    if (!(error instanceof SetupError)) throw error
-    print(error.message)
-    return createFailure('set-up', 'see above')
-  }
-}
+  })
+  if (chromium) process.env.TABSWARM_CHROMIUM = chromium
+  process.env.TABSWARM_TEST_LENGTH = length
 
-/** @param {Suite} suite */
-async function runSuite(suite) {
-  await remove(reportsFolder)
-  mkdirSync(reportsFolder, { recursive: true })
-  const startedAt = performance.now()
-  const batches = listBatches(suite)
-  const progress = setInterval(
-    () => showProgress(batches.flat(), startedAt),
-    chooseProgressInterval(suite),
-  )
-  const results = []
-  for (const batch of batches) {
-    const resultsByStage = await Promise.all(batch.map((stage) => runStage(stage, suite)))
-    results.push(...resultsByStage.flat())
-  }
-  clearInterval(progress)
-  const testResults = readResultsOf(batches.flat())
-  if (testResults.length > 0) print('The slowest tests:', ...formatSlowest(testResults))
-  print(
-    `${seconds(startedAt)} after set-up. Logs, durations and the names of skipped tests are in ${reportsFolder}`,
-  )
-  return results
+  const reports = mkdtempSync(path.join(tmpdir(), 'tabswarm-reports-'))
+  /** @param {string} group */
+  const run = (group) => runGroup(group, length, path.join(reports, `${group}.json`))
+  const counts = []
+  // Two programs run at a time, because one does not keep two cores busy.
+  for (const pair of [GROUPS.slice(0, 2), GROUPS.slice(2)])
+    counts.push(...(await Promise.all(pair.filter((group) => groups.includes(group)).map(run))))
+  await remove(reports)
+  const total = addCounts(counts)
+  process.stdout.write(`\n${formatCounts(total)}\n`)
+  process.exitCode = total.failed > 0 ? 1 : 0
+})
+
+/** @returns {{ groups: string[], length: Length }} */
+function readFlags() {
+  const flag = /** @type {const} */ ({ type: 'boolean' })
+  const { only, quick, full, rest } = parseArgs({
+    options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag },
+  }).values
+  if (only !== undefined && !GROUPS.includes(only))
+    throw new SetupError(`npm test: --only got "${only}"; allowed: ${GROUPS.join(', ')}`)
+  let groups = GROUPS
+  if (rest) groups = ['node', 'browser', 'e2e']
+  if (quick) groups = ['node', 'checks']
+  if (only) groups = [only]
+  if (rest) return { groups, length: 'long' }
+  return { groups, length: full ? 'all' : 'short' }
 }
 
 /**
- * @param {Stage} stage
- * @param {Suite} suite
+ * @param {string} group
+ * @param {Length} length
+ * @param {string} reportFile
  */
-async function runStage({ id, group, name, command }, { length }) {
-  const startedAt = performance.now()
-  const logFile = path.join(reportsFolder, `${id}.log`)
-  const log = openSync(logFile, 'w')
-  const env = {
-    ...process.env,
-    TABSWARM_TEST_REPORT: findResultsFile(id),
-    TABSWARM_TEST_LENGTH: length,
+async function runGroup(group, length, reportFile) {
+  const readReport = () => JSON.parse(readTextOrNull(reportFile) ?? '{}')
+  if (group === 'checks') {
+    const hasPassed = await runNode(['--run', 'check'])
+    return { passed: Number(hasPassed), failed: Number(!hasPassed), skipped: 0 }
   }
-  const [code, signal] = await once(
-    spawn(process.execPath, command, { cwd: projectFolder, stdio: ['ignore', log, log], env }),
-    'exit',
-  )
-  closeSync(log)
-
-  const reported = readResults(findResultsFile(id))
-  // A static check counts as one test.
-  if (group === 'checks' && code === 0) reported.push({ name, state: 'passed', seconds: 0 })
-  const results = addRunnerFailure(reported, { name, exitCode: signal ?? code })
-  const isFailure = results.some(hasFailed)
-  if (isFailure) print(...readFileSync(logFile, 'utf8').split('\n').slice(-MAX_LOG_LINES_SHOWN))
-  print(
-    `${isFailure ? 'FAILED' : 'ok    '}  ${name}: ${formatCounts(results)}, ${seconds(startedAt)}`,
-  )
-  return results
-}
-
-/** @param {string} stageId */
-function findResultsFile(stageId) {
-  return path.join(reportsFolder, `${stageId}.jsonl`)
-}
-
-/** @param {Stage[]} stages */
-function readResultsOf(stages) {
-  return stages.flatMap(({ id }) => readResults(findResultsFile(id)))
+  if (group === 'e2e') {
+    const playwright = inProject('node_modules/@playwright/test/cli.js')
+    const args = [playwright, 'test', '--reporter=list,json', ...filters[length].playwright]
+    const hasPassed = await runNode(args, { PLAYWRIGHT_JSON_OUTPUT_FILE: reportFile })
+    return countPlaywright(readReport(), hasPassed)
+  }
+  const hasPassed = await runNode([
+    inProject('node_modules/vitest/vitest.mjs'),
+    'run',
+    ...configFlags(),
+    `--project=${group}`,
+    ...filters[length].vitest,
+    '--silent=passed-only',
+    '--reporter=dot',
+    '--reporter=json',
+    `--outputFile=${reportFile}`,
+  ])
+  return countVitest(readReport(), hasPassed, length)
 }
 
 /**
- * In a terminal, each line of progress replaces the one before. A log keeps them all, so it gets
- * few.
- * @param {Suite} suite
+ * The output goes through a pipe, because two programs that redraw a terminal would garble it.
+ * @param {string[]} args
+ * @returns {Promise<boolean>} whether the program has succeeded
  */
-function chooseProgressInterval({ length }) {
-  if (process.stdout.isTTY) return 2_000
-  return length === 'short' ? 60_000 : 240_000
-}
-
-/**
- * @param {Stage[]} stages
- * @param {number} startedAt
- */
-function showProgress(stages, startedAt) {
-  const line = `        after ${seconds(startedAt)}: ${formatCounts(readResultsOf(stages))} so far`
-  if (process.stdout.isTTY) process.stdout.write(`${line}\r`)
-  else print(line)
-}
-
-/** @param {string[]} lines */
-function print(...lines) {
-  if (process.stdout.isTTY) process.stdout.clearLine(0)
-  process.stdout.write(`${lines.join('\n')}\n`)
+async function runNode(args, variables = {}) {
+  const env = { ...process.env, ...variables }
+  const child = spawn(process.execPath, args, { cwd: projectFolder, env })
+  child.stdout.pipe(process.stdout, { end: false })
+  child.stderr.pipe(process.stdout, { end: false })
+  const [code] = await once(child, 'close')
+  return code === 0
 }

@@ -1,6 +1,6 @@
 /*
- * Retries downloads, in Node and in pages: with exponential backoff, and for longer once the
- * network has been seen to work.
+ * Retries downloads and queries, in Node and in pages: with exponential backoff, and for longer once
+ * the network has been seen to work.
  */
 
 import { LabError, sleep } from '../../engine/index.ts'
@@ -46,6 +46,10 @@ export class TransientError extends LabError {
 }
 
 export interface BackoffOptions {
+  /** the pause after each failure; the next failure is final */
+  pausesMs?: readonly number[]
+  /** default: whether it is a TransientError */
+  isTransient?(error: unknown): boolean
   signal?: AbortSignal
   /** Called twice a second during a pause. */
   onPause?(secondsLeft: number): void
@@ -55,20 +59,21 @@ export interface BackoffOptions {
 export const backoffClock = { sleep }
 
 /**
- * Repeats `attempt` while it throws a TransientError.
+ * Repeats `attempt` while its failures are transient.
  * @throws its last error; the reason of `signal`
  */
 export async function withBackoff<Result>(
   attempt: () => Promise<Result>,
   options: BackoffOptions = {},
 ): Promise<Result> {
-  let pausesMs = PAUSES_MS
+  const { isTransient = (error) => error instanceof TransientError } = options
+  let { pausesMs = PAUSES_MS } = options
   for (let failureCount = 0; ; failureCount++) {
     try {
       return await attempt()
     } catch (error) {
-      if (!(error instanceof TransientError)) throw error
-      const { madeProgress, retryAfterMs = 0 } = error.hints
+      if (!isTransient(error)) throw error
+      const { madeProgress, retryAfterMs = 0 } = error instanceof TransientError ? error.hints : {}
       if (madeProgress) {
         pausesMs = PAUSES_AFTER_PROGRESS_MS
         failureCount = 0

@@ -6,8 +6,8 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { acquireLock } from '../../../../../setup/lock.mjs'
+import { withBackoff } from '../../../../cluster/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
 
@@ -89,9 +89,8 @@ const lockFolder = (folder: string) =>
     },
   })
 
-/** The longest pause between two attempts to reach a server again. */
-const MAX_RETRY_DELAY_MS = 30_000
-const MAX_ATTEMPTS = 120
+/** The pauses between attempts to reach a server again. They add up to an hour. */
+const RECONNECT_PAUSES_MS = Array.from({ length: 120 }, (_, i) => Math.min(30_000, 1_000 * 2 ** i))
 
 /**
  * Connects to a server. If the connection breaks, it tries for an hour to reconnect, so that a run
@@ -144,17 +143,17 @@ export async function openServer(url: string): Promise<Database> {
 }
 
 async function retryWhileDisconnected<Result>(action: () => Promise<Result>): Promise<Result> {
-  for (let attempt = 1; ; attempt++)
-    try {
-      return await action()
-    } catch (error) {
-      if (!isConnectionLost(error)) throw error
-      if (attempt === MAX_ATTEMPTS)
-        throw new QueueError(
-          `the database of the queue has been away for an hour (${describeFailure(error)})`,
-        )
-      await setTimeout(Math.min(MAX_RETRY_DELAY_MS, 500 * 2 ** attempt))
-    }
+  try {
+    return await withBackoff(action, {
+      pausesMs: RECONNECT_PAUSES_MS,
+      isTransient: isConnectionLost,
+    })
+  } catch (error) {
+    if (!isConnectionLost(error)) throw error
+    throw new QueueError(
+      `the database of the queue has been away for an hour (${describeFailure(error)})`,
+    )
+  }
 }
 
 function isConnectionLost(error: unknown): boolean {
