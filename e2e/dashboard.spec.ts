@@ -190,6 +190,29 @@ test('choosing CIFAR-100 on the start page downloads it, and no click trains any
   await page.close()
 })
 
+test('a run that a script starts waits for the download of its data set', async ({
+  page,
+  server,
+}) => {
+  const tab = new Tab(page)
+  let state = 'on-demand'
+  await page.route('**/api/datasets', (route) =>
+    route.fulfill({ json: { cifar100: { title: 'CIFAR-100', state } } }),
+  )
+  await page.route('**/api/datasets/cifar100', (route) => {
+    state = 'preparing'
+    return route.fulfill({ status: 202, json: {} })
+  })
+  await page.goto(`${server.url}?simulated=true`)
+  await page.waitForFunction(() => window.lab?.state().room.phase === 'open')
+  const started = page.evaluate(() => window.lab.start({ dataset: 'cifar100', steps: 1 }))
+  await expect(page.getByText('The run begins when the download of CIFAR-100')).toBeVisible()
+  expect((await tab.state()).run).toBeNull()
+  state = 'ready'
+  await started
+  expect((await tab.state()).run).not.toBeNull()
+})
+
 test('a finished run shows its accuracy, and one click trains a control of it, with as many workers, beside its curve', async ({
   openTabs,
 }) => {

@@ -4,7 +4,7 @@
  */
 
 import type { Run, Tab } from '../../cluster/index.ts'
-import { parseRunConfig, usesBackbone } from '../../engine/index.ts'
+import { backbone, parseRunConfig, usesBackbone } from '../../engine/index.ts'
 import type { LabActions, LaunchRequest } from './action-types.ts'
 import { isAssignment } from './lessons/schema.ts'
 import { logAndRethrow, logErrors } from './log-errors.ts'
@@ -13,7 +13,7 @@ import { continueFromFile, continueInterrupted } from './past-runs/continue-run.
 import { downloadRun } from './past-runs/run-files.ts'
 import { createRoomActions } from './room/room-actions.ts'
 import { checkRunDraft, countTabWorkers } from './run/check-run.ts'
-import { prepareDatasetFiles, waitForBackbone } from './run/data-sets.ts'
+import { prepareDatasetFiles, waitForDownload } from './run/data-sets.ts'
 import { resetScreen } from './run/reset-screen.ts'
 import { stopSiblingSimulations } from './run/sibling-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
@@ -47,8 +47,8 @@ export function createActions(
   async function requestRun(request: LaunchRequest): Promise<void> {
     const { config, simulated, savedWorkers, userExamples, startInRoom } =
       await applyExtras(request)
-    // The pretrained backbone may still be downloading.
-    if (usesBackbone(config)) await waitForBackbone()
+    if (config.dataset) await waitForDownload(config.dataset)
+    if (usesBackbone(config)) await waitForDownload(backbone.folder)
     // A lesson's curves begin at step 0. This is an option instead of a setting, so that the
     // configuration still equals the ones in the lesson's links and stored runs.
     const { lesson } = useLab.getState()

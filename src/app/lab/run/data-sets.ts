@@ -6,7 +6,6 @@
 import { proxy } from 'comlink'
 import { listOpfsDatasets, type OpfsProgress, removeOpfsDatasets } from '../../../cluster/index.ts'
 import {
-  backbone,
   getErrorMessage,
   isPublishedDatasetName,
   listMissingIdxFiles,
@@ -71,17 +70,18 @@ export async function requestDataset(name: string): Promise<void> {
 }
 
 /**
- * Resolves when the server has the pretrained backbone, or has failed to get it. A run must wait
- * for this, because its workers would otherwise time out during a slow download.
+ * Resolves when a data set or the pretrained backbone has arrived, or has failed to. A run must wait
+ * for this, because its workers would otherwise give up during the download.
  */
-export async function waitForBackbone(): Promise<void> {
-  const getBackboneState = () => serverStatuses[backbone.folder]?.state
-  if (getBackboneState() === 'on-demand') await requestDataset(backbone.folder)
-  if (getBackboneState() !== 'preparing') return
-  addToLog('warning', runTexts.waitsForBackbone)
+export async function waitForDownload(name: string): Promise<void> {
+  const getStatus = (): DatasetStatus | undefined => useLab.getState().datasets[name]
+  if (getStatus()?.state === 'on-demand') await requestDataset(name)
+  const status = getStatus()
+  if (status?.state !== 'preparing') return
+  addToLog('warning', runTexts.waitsForDownload(status.title))
   await new Promise<void>((resolve) => {
     const unsubscribe = useLab.subscribe(() => {
-      if (getBackboneState() === 'preparing') return
+      if (getStatus()?.state === 'preparing') return
       unsubscribe()
       resolve()
     })

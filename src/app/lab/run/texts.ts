@@ -100,8 +100,7 @@ export const runTexts = {
   },
   tryAgain: 'Try again',
   serverIsAway: 'The lab’s server does not answer. Is it still running?',
-  waitsForBackbone:
-    'The run begins when the pretrained backbone has been downloaded (88 MB, once).',
+  waitsForDownload: (title: string) => `The run begins when the download of ${title} has ended.`,
   datasetMissing: 'not available',
   drop: (files: string[]) =>
     `To use it in this browser, drop ${joinWithAnd(files)} anywhere on this page.`,
