@@ -260,7 +260,7 @@ export interface SchemaSettings {
   noiseMultiplier?: number
   /** A simulation derives the noise of differential privacy from the seed. The run can then be repeated, but whoever knows the seed can take the noise out */
   repeatableNoise?: boolean
-  /** Makes the noise repeatable only on public data sets. Lessons and the settings of earlier releases have it, so that a run on your own data that reuses them still gets secret noise */
+  /** Makes the noise repeatable only on public data sets. Lessons have it, so that a run on your own data that reuses them still gets secret noise */
   repeatableOnPublicData?: boolean
   /** The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file */
   parent?: string

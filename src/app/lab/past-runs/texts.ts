@@ -50,7 +50,7 @@ export const pastRunTexts = {
     compareVariants: (name: string) => `Compare “${name}” with other settings and seeds`,
     more: (count: number) => `Show older runs (${count})`,
     notMoved: (reason: string) =>
-      `Some of what an earlier release has stored is not listed under “Runs” yet: ${reason}. It stays stored, and the next page tries again.`,
+      `Some of what this browser has stored is not listed under “Runs” yet: ${reason}. It stays stored, and the next page tries again.`,
     notKept: (name: string, reason: string) =>
       `“${name}” could not be stored in this browser: ${reason}. It lasts only as long as this page.`,
     showStorage: 'Free space or download',

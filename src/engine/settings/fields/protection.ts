@@ -42,7 +42,7 @@ export const protectionSettings = {
   },
   repeatableOnPublicData: {
     schema: z.boolean().default(false),
-    help: 'Makes the noise repeatable only on public data sets. Lessons and the settings of earlier releases have it, so that a run on your own data that reuses them still gets secret noise',
+    help: 'Makes the noise repeatable only on public data sets. Lessons have it, so that a run on your own data that reuses them still gets secret noise',
     isHiddenAtDefault: true,
   },
   parent: {

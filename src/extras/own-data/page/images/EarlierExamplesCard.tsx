@@ -7,7 +7,7 @@ import { Card, Picture } from '../../../../app/api/widgets.ts'
 const words = {
   title: 'Your pictures and texts from earlier runs',
   explanation:
-    'An earlier release kept these with your runs. They stay in this browser until you delete them.',
+    'These were stored with your runs. They stay in this browser until you delete them.',
   delete: 'Delete them all',
 }
 
