@@ -96,7 +96,8 @@ export const hasValue = ({ y }: ChartPoint): boolean => !Number.isNaN(y)
 
 /** Returns the outline of a line's band: along its upper edge, and back along the lower one. */
 export function listBandOutline({ points }: ChartLine): ChartPoint[] {
+  const bandPoints = points.filter(({ low, high }) => low !== undefined && high !== undefined)
   const listEdge = (edge: 'low' | 'high') =>
-    points.flatMap(({ x, [edge]: y }) => (y === undefined ? [] : { x, y }))
+    bandPoints.map((point) => ({ x: point.x, y: point[edge] as number }))
   return [...listEdge('high'), ...listEdge('low').reverse()]
 }

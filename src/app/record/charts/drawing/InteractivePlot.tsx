@@ -47,10 +47,10 @@ export function InteractivePlot({ chart, stepOrRound, zoom }: Props) {
   const frame = area && computeFrame(chart, area, zoom)
   const cursorX = useSharedAxes(({ cursor }) => (cursor?.xUnit === xUnit ? cursor.x : null))
   const [dragStartX, setDragStartX] = useState<number | null>(null)
-  const positions = listCursorPositions(chart).filter(
-    (x) => !zoom || (x >= zoom[0] && x <= zoom[1]),
-  )
-  const cursorPosition = cursorX === null ? undefined : findNearestPosition(positions, cursorX)
+  const listPositions = () =>
+    listCursorPositions(chart).filter((x) => !zoom || (x >= zoom[0] && x <= zoom[1]))
+  const cursorPosition =
+    cursorX === null ? undefined : findNearestPosition(listPositions(), cursorX)
   const hasCursor = cursorPosition !== undefined
   const hideCursor = () => setCursor(null)
   const lastPosition = findLastPosition(chart)
@@ -91,6 +91,7 @@ export function InteractivePlot({ chart, stepOrRound, zoom }: Props) {
     const { key, ctrlKey, metaKey, altKey } = event
     // Keys with these modifiers are the browser's shortcuts.
     if (!frame || ctrlKey || metaKey || altKey) return
+    const positions = listPositions()
     const index = hasCursor ? positions.indexOf(cursorPosition) : positions.length
     const indexByKey = {
       ArrowLeft: index - 1,

@@ -68,8 +68,10 @@ export function computeFrame(
 }
 
 function chooseXScale({ x: { log, end = 0 }, lines, references = [] }: LineChart): Scale {
-  const points = [...lines.flatMap((line) => line.points), ...references, { x: end }]
-  const { min, max } = findRange(points.map(({ x }) => x).filter((x) => x > 0))
+  // The points of a line are sorted, so its ends suffice.
+  const ends = lines.flatMap(({ points }) => [points.find(({ x }) => x > 0), points.at(-1)])
+  const values = [...ends, ...references].map((point) => point?.x ?? 0)
+  const { min, max } = findRange([...values, end].filter((x) => x > 0))
   if (max < min) return createScale([0, 1], { count: 1 })
   return log
     ? chooseScale({ min, max }, { log, count: TICK_COUNT })
@@ -92,16 +94,17 @@ function chooseYScale(chart: LineChart, zoom?: Zoom): YScale {
 
 /** Lists the values that the y axis must cover. */
 function listYValues({ lines, references = [] }: LineChart, zoom?: Zoom): number[] {
-  const listValues = (points: readonly ChartPoint[]) =>
-    clipToZoom(points, zoom)
-      .flatMap(({ y, raw = y, low = y, high = y }) => [y, raw, low, high])
-      .filter(Number.isFinite)
-  const values = lines.flatMap((line) => (line.mayLeavePlot ? [] : listValues(line.points)))
-  const limit = MAX_HEADROOM * findRange(values).max
-  const limitedValues = lines
-    .flatMap((line) => (line.mayLeavePlot ? listValues(line.points) : []))
-    .map((value) => Math.min(value, limit))
-  return [...values, ...limitedValues, ...listValues(references)].filter(Number.isFinite)
+  const values: number[] = []
+  const addValues = (points: readonly ChartPoint[], limit = Number.POSITIVE_INFINITY) => {
+    for (const { y, raw, low, high } of clipToZoom(points, zoom))
+      for (const value of [y, raw, low, high])
+        if (value !== undefined && Number.isFinite(value)) values.push(Math.min(value, limit))
+  }
+  for (const line of lines) if (!line.mayLeavePlot) addValues(line.points)
+  const limit = MAX_HEADROOM * Math.max(0, findRange(values).max)
+  for (const line of lines) if (line.mayLeavePlot) addValues(line.points, limit)
+  addValues(references)
+  return values
 }
 
 /**
