@@ -5,6 +5,7 @@
 import { memo, type ReactNode } from 'react'
 import { CartesianGrid, Label, LineChart, XAxis, YAxis } from 'recharts'
 import type { Scale } from '../../../../library/index.ts'
+import { formatAxisValue } from '../../../base/format.ts'
 import type { YScale } from './frame.ts'
 
 /** Space for the axes around the lines, in pixels. */
@@ -34,7 +35,6 @@ interface Props extends YAxisProps {
   width: number
   height: number
   x: Scale
-  formatX(value: number): string
   /** drawn between the axes, with the origin at the upper left corner of that area */
   children: ReactNode
 }
@@ -43,24 +43,33 @@ interface Props extends YAxisProps {
  * Draws axes and a grid around its children. The data lines are not drawn by Recharts, which would
  * block the page for tenths of a second with 32 workers.
  */
-export const Axes = ({ width, height, x, formatX, children, ...yAxisProps }: Props) => (
+export const Axes = ({ width, height, x, children, ...yAxisProps }: Props) => (
   <LineChart width={width} height={height} margin={rechartsMargin} accessibilityLayer={false}>
     <YAxisAndGrid {...yAxisProps} />
-    <XAxis
-      {...toRechartsAxisProps(x)}
-      dataKey="x"
-      tickFormatter={formatX}
-      height={AXIS_MARGIN_PX.bottom}
-      axisLine={{ stroke: 'var(--axis)' }}
-    />
+    <MemoizedXAxis x={x} />
     <g transform={`translate(${AXIS_MARGIN_PX.left} ${AXIS_MARGIN_PX.top})`}>{children}</g>
   </LineChart>
 )
 
 /**
- * The y axis and the grid rarely change during a run. They are compared by value, because each
- * update brings a new array of ticks, and Recharts would render them again.
+ * The axes rarely change during a run. They are compared by value, because each update brings a new
+ * array of ticks, and Recharts would render them again.
  */
+const isSameScale = (a: Scale, b: Scale) => JSON.stringify(a) === JSON.stringify(b)
+
+const MemoizedXAxis = memo(
+  ({ x }: { x: Scale }) => (
+    <XAxis
+      {...toRechartsAxisProps(x)}
+      dataKey="x"
+      tickFormatter={formatAxisValue}
+      height={AXIS_MARGIN_PX.bottom}
+      axisLine={{ stroke: 'var(--axis)' }}
+    />
+  ),
+  (previous, next) => isSameScale(previous.x, next.x),
+)
+
 const YAxisAndGrid = memo(
   ({ y, formatY, xLabel }: YAxisProps) => (
     <>
@@ -78,7 +87,7 @@ const YAxisAndGrid = memo(
   (previous, next) =>
     previous.formatY === next.formatY &&
     previous.xLabel === next.xLabel &&
-    JSON.stringify(previous.y) === JSON.stringify(next.y),
+    isSameScale(previous.y, next.y),
 )
 
 const toRechartsAxisProps = ({ domain, ticks, log }: Scale) =>

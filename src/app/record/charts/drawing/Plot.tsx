@@ -39,7 +39,6 @@ export function Plot({ chart, width, height, frame, zoom, children }: Props) {
       width={width}
       height={height}
       x={frame.x}
-      formatX={formatAxisValue}
       y={frame.y}
       formatY={y.formatTick ?? y.format ?? formatAxisValue}
       xLabel={x.label}
