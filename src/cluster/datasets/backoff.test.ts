@@ -44,3 +44,13 @@ it('does not retry a permanent failure, and ends a pause when it is aborted', as
     withBackoff(() => Promise.reject(gap()), { signal: AbortSignal.abort() }),
   ).rejects.toThrow(/abort/i)
 })
+
+it('takes the caller’s pauses and its test for transient failures', async () => {
+  const attempt = vi.fn().mockRejectedValue(new Error('away'))
+  const options = { pausesMs: [1_000, 3_000], isTransient: ({ message }) => message === 'away' }
+  await expect(withBackoff(attempt, options)).rejects.toThrow('away')
+  expect([attempt.mock.calls.length, pauses.totalMs]).toEqual([3, 4_000])
+  attempt.mockClear().mockRejectedValue(new Error('wrong'))
+  await expect(withBackoff(attempt, options)).rejects.toThrow('wrong')
+  expect(attempt).toHaveBeenCalledOnce()
+})
