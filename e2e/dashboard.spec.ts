@@ -211,6 +211,7 @@ test('a run that a script starts waits for the download of its data set', async 
   state = 'ready'
   await started
   expect((await tab.state()).run).not.toBeNull()
+  await expect(page.getByRole('alert').filter({ hasText: 'The run begins when' })).toBeHidden()
 })
 
 test('a finished run shows its accuracy, and one click trains a control of it, with as many workers, beside its curve', async ({

@@ -78,7 +78,8 @@ export async function waitForDownload(name: string): Promise<void> {
   if (getStatus()?.state === 'on-demand') await requestDataset(name)
   const status = getStatus()
   if (status?.state !== 'preparing') return
-  addToLog('warning', runTexts.waitsForDownload(status.title))
+  const notice = runTexts.waitsForDownload(status.title)
+  addToLog('warning', notice)
   await new Promise<void>((resolve) => {
     const unsubscribe = useLab.subscribe(() => {
       if (getStatus()?.state === 'preparing') return
@@ -86,6 +87,7 @@ export async function waitForDownload(name: string): Promise<void> {
       resolve()
     })
   })
+  withdrawNotice(notice)
 }
 
 /** Whether the server has the data set, so that other devices can get it too. */

@@ -6,8 +6,7 @@ import { Card, Picture } from '../../../../app/api/widgets.ts'
 
 const words = {
   title: 'Your pictures and texts from earlier runs',
-  explanation:
-    'These were stored with your runs. They stay in this browser until you delete them.',
+  explanation: 'These were stored with your runs. They stay in this browser until you delete them.',
   delete: 'Delete them all',
 }
 
