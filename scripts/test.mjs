@@ -56,6 +56,8 @@ function readFlags() {
   }).values
   if (only !== undefined && !GROUPS.includes(only))
     throw new SetupError(`npm test: --only got "${only}"; allowed: ${GROUPS.join(', ')}`)
+  if (quick && (full || rest))
+    throw new SetupError('npm test: got --quick with --full or --rest; allowed: one of them')
   let groups = GROUPS
   if (rest) groups = ['node', 'browser', 'e2e']
   if (quick) groups = ['node', 'checks']
