@@ -1,6 +1,5 @@
 // @ts-check
-// The file operations of set-up. Removing and copying are asynchronous: in Node 23 to 24.13,
-// `rmSync` crashes or does nothing on Windows if the path is not ASCII.
+// The file operations of set-up.
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, renameSync } from 'node:fs'
 import fs from 'node:fs/promises'

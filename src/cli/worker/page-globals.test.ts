@@ -71,12 +71,3 @@ it('uses the servers that it is given, but none for the test with which PeerJS l
     console.log(JSON.stringify(servers))`)
   expect(JSON.parse(printed)).toEqual([[], [{ urls: ['stun:127.0.0.1:3478'] }]])
 })
-
-it('keeps an existing WebSocket and navigator', () => {
-  const own = { WebSocket: class {}, navigator: { userAgent: 'Node.js/24' } }
-  for (const [name, value] of Object.entries(own)) vi.stubGlobal(name, value)
-  onTestFinished(() => void vi.unstubAllGlobals())
-  onTestFinished(providePageGlobals())
-  expect(WebSocket).toBe(own.WebSocket)
-  expect(navigator).toBe(own.navigator)
-})

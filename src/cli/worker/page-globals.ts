@@ -4,14 +4,11 @@
  */
 
 import * as webrtc from 'node-datachannel/polyfill'
-import { WebSocket } from 'ws'
-import { logIgnored } from '../../engine/index.ts'
 
 const { default: _, ...webRtcClasses } = webrtc
 
-/** Works around three ways in which node-datachannel 0.33 differs from a browser. */
+/** Works around two ways in which node-datachannel 0.34 differs from a browser. */
 class PagePeerConnection extends webrtc.RTCPeerConnection {
-  private readonly channels: RTCDataChannel[] = []
   /** The local ICE candidates that wait for the remote description; null once that is set. */
   private heldCandidates: Event[] | null = []
 
@@ -22,12 +19,6 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
    */
   constructor(config: RTCConfiguration = {}) {
     super('sdpSemantics' in config ? {} : config)
-  }
-
-  override createDataChannel(label: string, options?: RTCDataChannelInit) {
-    const channel = super.createDataChannel(label, options)
-    this.channels.push(channel)
-    return channel
   }
 
   /**
@@ -47,26 +38,6 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
     this.heldCandidates = null
     for (const event of heldEvents) this.dispatchEvent(event)
   }
-
-  /**
-   * Also closes the channels that are still connecting. libdatachannel leaves those open, and they
-   * would keep the process from ending.
-   */
-  override close(): void {
-    for (const channel of this.channels) if (channel.readyState === 'connecting') channel.close()
-    super.close()
-  }
-}
-
-/**
- * A browser's WebSocket just closes if it cannot connect. The one of `ws` emits an error, which
- * would end the process without a listener.
- */
-class PageWebSocket extends WebSocket {
-  constructor(url: string | URL, protocols?: string | string[]) {
-    super(url, protocols)
-    this.on('error', logIgnored('room', 'a signaling connection'))
-  }
 }
 
 /**
@@ -78,10 +49,6 @@ export function providePageGlobals(): () => void {
     ...webRtcClasses,
     RTCPeerConnection: PagePeerConnection,
     window: globalThis,
-    // Node has WebSocket and navigator from version 22 on. They are kept, as other code may use
-    // them.
-    ...(typeof globalThis.WebSocket === 'undefined' && { WebSocket: PageWebSocket }),
-    ...(typeof navigator === 'undefined' && { navigator: { userAgent: 'Node' } }),
   }
   const previousDescriptors = Object.keys(pageGlobals).map(
     (name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const,
