@@ -23,8 +23,16 @@ const filters = {
 
 /** @typedef {keyof typeof filters} Length */
 
+// If the set-up fails, the last line counts that as one failure.
+let total = { passed: 0, failed: 1, skipped: 0 }
 await runScript(async () => {
-  const { groups, length } = readFlags()
+  total = await runTests(readFlags())
+})
+process.stdout.write(`\n${formatCounts(total)}\n`)
+process.exitCode = total.failed > 0 ? 1 : 0
+
+/** @param {ReturnType<typeof readFlags>} flags */
+async function runTests({ groups, length }) {
   const build = groups.includes('e2e')
   const { chromium } = await setUp({
     toolsets: allToolsets,
@@ -43,17 +51,22 @@ await runScript(async () => {
   for (const pair of [GROUPS.slice(0, 2), GROUPS.slice(2)])
     counts.push(...(await Promise.all(pair.filter((group) => groups.includes(group)).map(run))))
   await remove(reports)
-  const total = addCounts(counts)
-  process.stdout.write(`\n${formatCounts(total)}\n`)
-  process.exitCode = total.failed > 0 ? 1 : 0
-})
+  return addCounts(counts)
+}
+
+function parseFlags() {
+  const flag = /** @type {const} */ ({ type: 'boolean' })
+  try {
+    return parseArgs({ options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag } })
+  } catch (error) {
+    const { message } = /** @type {Error} */ (error)
+    throw new SetupError(`npm test: ${message}; allowed: --only GROUP, --quick, --full, --rest`)
+  }
+}
 
 /** @returns {{ groups: string[], length: Length }} */
 function readFlags() {
-  const flag = /** @type {const} */ ({ type: 'boolean' })
-  const { only, quick, full, rest } = parseArgs({
-    options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag },
-  }).values
+  const { only, quick, full, rest } = parseFlags().values
   if (only !== undefined && !GROUPS.includes(only))
     throw new SetupError(`npm test: --only got "${only}"; allowed: ${GROUPS.join(', ')}`)
   if (quick && (full || rest))
