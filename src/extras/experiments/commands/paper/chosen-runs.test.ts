@@ -90,6 +90,15 @@ it('keeps a copy of a summary only if a person has edited it', async () => {
   expect(await readKnown()).toHaveLength(runs.length)
 })
 
+it('leaves a summary alone if no run is new', async () => {
+  const file = path.join(folder, 'pfl-cifar10-full.json')
+  const text = JSON.stringify(summaryOf(runs), null, 2)
+  await writeFile(file, text)
+  await writeKnown(summaryOf(runs))
+  expect(await readdir(folder)).toEqual([path.basename(file)])
+  expect(await readFile(file, 'utf8')).toBe(text)
+})
+
 it('keeps the trials of a row while other rows are computed', async () => {
   const trial = {
     ...runs[0],

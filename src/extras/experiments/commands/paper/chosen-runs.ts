@@ -112,7 +112,7 @@ export async function readKnownRuns(
 /**
  * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read.
  * It leaves out names of machines, and curves that have only their last point. It never drops a
- * known run.
+ * known run, and leaves the file alone if no run is new.
  */
 export async function writeKnownSummary(
   folder: string,
@@ -120,6 +120,8 @@ export async function writeKnownSummary(
   knownRuns: SweepSummary['runs'],
 ): Promise<void> {
   const endedRuns = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
+  const knownKeys = new Set(knownRuns.map(({ key }) => key))
+  if (endedRuns.every(({ key }) => knownKeys.has(key))) return
   // Known runs that this sweep lacks are kept: trials of rows that `--only` has left out, and runs
   // of an earlier design of the claim.
   const unplannedRuns = knownRuns.filter(({ key }) => !endedRuns.some((run) => run.key === key))
