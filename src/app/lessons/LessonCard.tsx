@@ -435,13 +435,12 @@ function PresentToRoom({ position }: { position: LessonPosition }) {
   const workerCountNote = tabCountDiffersFromLesson && describeWorkerCount(tabCount, workers)
   return (
     <p className="note good small" role={canLead ? 'status' : undefined}>
-      {canLead ? presentationTexts.leads(tabCount) : presentationTexts.follows}{' '}
+      {canLead ? presentationTexts.leads(tabCount) : presentationTexts.follows} {workerCountNote}{' '}
       {canLead && (
         <button type="button" className="plain" onClick={() => changePlan({ lesson: null })}>
           {presentationTexts.stop}
         </button>
-      )}{' '}
-      {workerCountNote}
+      )}
     </p>
   )
 }
