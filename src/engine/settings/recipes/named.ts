@@ -153,6 +153,9 @@ export const namedRecipes = {
     title: 'CIFAR-100: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-100',
     choices: { ...cifar10Resnet20.choices, dataset: 'cifar100' },
+    // docs/results/sweeps/start-page-cifar100.yaml has the trials of this recipe and the next.
+    forOwnAlgorithm: { freezeBatchNorm: 0.3 },
+    shortRunTuning: { ...cifar10Resnet20.shortRunTuning, learningRate: 0.011 },
   },
   'cifar100-vit': {
     ...cifar10Vit,
@@ -160,7 +163,7 @@ export const namedRecipes = {
     help: 'a ViT on non-IID CIFAR-100',
     choices: { ...cifar10Vit.choices, dataset: 'cifar100' },
     // With the batches of the full run, the short one would have 26 steps for 100 classes.
-    shortRunTuning: { batchSize: 64, learningRate: 0.008, schedule: 'linear' },
+    shortRunTuning: { batchSize: 64, learningRate: 0.014, schedule: 'linear' },
   },
   fast: {
     title: 'Fast CNN',
