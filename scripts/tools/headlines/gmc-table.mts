@@ -6,6 +6,7 @@ import {
   drawPartition,
   type RunConfig,
 } from '../../../src/engine/index.ts'
+import type { RowSelector } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import { publishedEntries } from '../../../src/extras/experiments/commands/paper/claims/gmc-table-2.ts'
 import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
@@ -62,60 +63,77 @@ export function gmcTable(): string {
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
-/** Each published entry of Table 2, with the runs of `lab paper gmc-table-2`. */
-function listEntries() {
-  const methods = listSweepMethods(storedSweep('gmc-table-2-night'))
-  return publishedEntries.map(({ title, row, percent, gigabytes }) => {
-    const method = methods.find(({ row: { settings } }) => matchesRow(settings, row))
-    if (!method?.config) throw new Error(`${title} has no stored run`)
-    const runs = method.runs.map((run) => ({
-      seed: Number(run.settings.seed),
-      accuracy: Number(run.accuracy?.averaged),
-      trafficBytes: 2 * Number(countRunUpload(run, method)),
-      seconds: run.seconds,
-    }))
-    const published = `${percent} %, ${formatGigabytes(1e9 * gigabytes)}`
-    return { title, published, config: method.config, runs }
-  })
+/** What a line of the table says about one run. */
+interface Result {
+  name: string
+  config: RunConfig
+  accuracy: number
+  gigabytes: number
 }
 
-const formatGigabytes = (bytes: number) => `${(bytes / 1e9).toFixed(2)} GB`
+/** The runs of `lab paper gmc-table-2` that have these settings. */
+function listResults(name: string, selector: RowSelector): Result[] {
+  const methods = listSweepMethods(storedSweep('gmc-table-2-night'))
+  const method = methods.find(({ row }) => matchesRow(row.settings, selector))
+  const config = method?.config
+  if (!method || !config) throw new Error(`${JSON.stringify(selector)} has no stored run`)
+  return method.runs.map((run) => ({
+    name,
+    config: { ...config, seed: Number(run.settings.seed) },
+    accuracy: Number(run.accuracy?.averaged),
+    gigabytes: (2 * Number(countRunUpload(run, method))) / 1e9,
+  }))
+}
+
+/** GMC's RCC in the first entry. */
+const PUBLISHED_RCC = 0.0064
+
+/** The lab's own GMC and DGC in the first entry, whose traffic is counted as the paper's is. */
+const fullLengthResults: Result[] = byEpochs[200].map(({ name, config, runs: [run] }) => ({
+  name: `our ${name}`,
+  config,
+  accuracy: Number(run.accuracy?.averaged),
+  gigabytes:
+    (publishedEntries[0].gigabytes * Number(run.relativeCommunicationCost)) / PUBLISHED_RCC,
+}))
+
+const formatGigabytes = (gigabytes: number) => `${gigabytes.toFixed(2)} GB`
 
 /** For the README: the mean of each entry. */
 export function gossipSummary(): string {
-  const rows = listEntries().map(({ title, published, config, runs }) => {
-    const accuracy = percentAsPublished(computeMean(runs.map((run) => run.accuracy)))
-    const traffic = formatGigabytes(computeMean(runs.map((run) => run.trafficBytes)))
-    return [title, published, `${accuracy}, ${traffic}`, String(config.epochs), String(runs.length)]
+  const rows = publishedEntries.map(({ title, row, percent, gigabytes }) => {
+    const results = listResults('gossip', row)
+    const accuracy = percentAsPublished(computeMean(results.map((result) => result.accuracy)))
+    const traffic = formatGigabytes(computeMean(results.map((result) => result.gigabytes)))
+    return [
+      title,
+      `${percent} %, ${formatGigabytes(gigabytes)}`,
+      `${accuracy}, ${traffic}`,
+      String(results[0].config.epochs),
+      String(results.length),
+    ]
   })
   const header = ['', 'the paper, 200 epochs', 'Tabswarm', 'epochs', 'seeds']
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
-/** A line for each run. */
+/** Each published entry, and below it a line for each of the lab's runs. */
 export function gossipTable(): string {
-  const rows = listEntries().flatMap(({ title, published, config, runs }) =>
-    runs.map(({ seed, accuracy, trafficBytes, seconds }) => [
-      title,
-      published,
-      String(seed),
-      classesOf({ ...config, seed }),
-      String(config.epochs),
-      percentAsPublished(accuracy),
-      formatGigabytes(trafficBytes),
-      (seconds / 60).toFixed(0),
-    ]),
-  )
-  const header = [
-    'entry',
-    'the paper',
-    'seed',
-    'effective classes',
-    'epochs',
-    'accuracy',
-    'traffic',
-    'minutes',
-  ]
+  const rows = publishedEntries.flatMap(({ title, row, percent, gigabytes }, index) => [
+    [title, 'the paper', '-', '-', '200', `${percent} %`, formatGigabytes(gigabytes)],
+    ...[...listResults('gossip', row), ...(index === 0 ? fullLengthResults : [])].map(
+      ({ name, config, accuracy, gigabytes }) => [
+        '',
+        name,
+        String(config.seed),
+        classesOf(config),
+        String(config.epochs),
+        percentAsPublished(accuracy),
+        formatGigabytes(gigabytes),
+      ],
+    ),
+  ])
+  const header = ['entry', 'run', 'seed', 'effective classes', 'epochs', 'accuracy', 'traffic']
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
