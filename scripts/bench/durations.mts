@@ -1,7 +1,7 @@
 // Times runs from the click on the start page to the result, beside the duration that the page has
 // announced. One tab is visible, and the others are hidden. Every run gets a fresh profile, so that
 // no earlier one corrects the announcement. `--threads` also says where the CPU time goes (Linux).
-//   npx tsx scripts/bench/durations.mts [--tabs 4] [--threads] [demo resnet20 vit lora resnet20-full]
+//   npx tsx scripts/bench/durations.mts [--tabs 4] [--threads] [demo resnet20 vit ...]
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,11 +13,13 @@ import { printThreadTimes, readThreadTimes } from './support/thread-times.mts'
 import { openUserBrowser } from './support/user-browser.mts'
 
 const RUNS = {
-  demo: { model: 'ResNet20', length: 'Short', hasCifar: false },
-  resnet20: { model: 'ResNet20', length: 'Short', hasCifar: true },
-  vit: { model: 'ViT', length: 'Short', hasCifar: true },
-  lora: { model: 'LoRA', length: 'Short', hasCifar: true },
-  'resnet20-full': { model: 'ResNet20', length: 'Full', hasCifar: true },
+  demo: { model: 'ResNet20', length: 'Short', dataset: 'shapes10' },
+  resnet20: { model: 'ResNet20', length: 'Short', dataset: 'cifar10' },
+  vit: { model: 'ViT', length: 'Short', dataset: 'cifar10' },
+  lora: { model: 'LoRA', length: 'Short', dataset: 'cifar10' },
+  'resnet20-full': { model: 'ResNet20', length: 'Full', dataset: 'cifar10' },
+  'resnet20-cifar100': { model: 'ResNet20', length: 'Short', dataset: 'cifar100' },
+  'vit-cifar100': { model: 'ViT', length: 'Short', dataset: 'cifar100' },
 }
 type RunName = keyof typeof RUNS
 
@@ -49,10 +51,10 @@ console.log(machine())
 process.exit()
 
 async function measureRun(name: RunName): Promise<void> {
-  const { model, length, hasCifar } = RUNS[name]
+  const { model, length, dataset } = RUNS[name]
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-durations-'))
   const server = await serveLab(
-    hasCifar ? { offersBackbone: true } : { datasets: path.join(folder, 'datasets') },
+    dataset !== 'shapes10' ? { offersBackbone: true } : { datasets: path.join(folder, 'datasets') },
   )
   const { browser, page, kill } = await openUserBrowser(
     server.url,
@@ -61,6 +63,7 @@ async function measureRun(name: RunName): Promise<void> {
   )
   try {
     page.setDefaultTimeout(TIMEOUT_MS)
+    if (dataset === 'cifar100') await page.getByText('CIFAR-100', { exact: true }).click()
     await page.getByText(model, { exact: true }).click()
     const announcedSeconds = await chooseLength(page, length)
     await sleep(READING_MS)
@@ -71,8 +74,8 @@ async function measureRun(name: RunName): Promise<void> {
     const cpuSeconds = (await browserSeconds(browser)) - cpuSecondsBefore
     const summary = await page.evaluate(() => window.lab.summary())
     if (summary?.status !== 'finished') throw new Error(`${name} has ended as ${summary?.status}`)
-    if (hasCifar && summary.config.dataset !== 'cifar10')
-      throw new Error(`${name} needs CIFAR-10: node scripts/lab.mjs datasets cifar10`)
+    if (summary.config.dataset !== dataset)
+      throw new Error(`${name} needs its data set: node scripts/lab.mjs datasets ${dataset}`)
     const controlBytes = sum(summary.workers.map(({ sentBytes }) => sentBytes.control))
     printRow(
       name,
