@@ -52,8 +52,15 @@ export const gmcTable2: Claim = {
         maxSeeds: 1,
       },
       {
-        // A thousand steps take half of the paper's traffic.
-        base: { ...everyRun, epochs: 18, batchSize: 112, learningRate: 0.01 },
+        // With the recipe's own decay and shifts, the ViT learns the training images by heart.
+        base: {
+          ...everyRun,
+          epochs: 16,
+          batchSize: 64,
+          learningRate: 0.009,
+          weightDecay: 0.1,
+          cropPadding: 4,
+        },
         axes: { recipe: 'cifar100-vit' },
         maxSeeds: 1,
       },
