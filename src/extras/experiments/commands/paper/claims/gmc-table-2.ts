@@ -52,7 +52,7 @@ export const gmcTable2: Claim = {
         maxSeeds: 1,
       },
       {
-        // With the recipe's own decay and shifts, the ViT learns the training images by heart.
+        // The ViT overfits with the recipe's weight decay and crop padding.
         base: {
           ...everyRun,
           epochs: 16,
