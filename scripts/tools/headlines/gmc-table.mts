@@ -7,7 +7,10 @@ import {
   type RunConfig,
 } from '../../../src/engine/index.ts'
 import type { RowSelector } from '../../../src/extras/experiments/commands/paper/claim.ts'
-import { publishedEntries } from '../../../src/extras/experiments/commands/paper/claims/gmc-table-2.ts'
+import {
+  comparisonRuns,
+  publishedEntries,
+} from '../../../src/extras/experiments/commands/paper/claims/gmc-table-2.ts'
 import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import {
@@ -71,17 +74,24 @@ interface Result {
   gigabytes: number
 }
 
-/** The runs of `lab paper gmc-table-2` that have these settings. */
+/**
+ * A worker's upload plus download, from the mean upload. A server is one of the workers, and every
+ * byte passes between it and one of the others.
+ */
+const countTraffic = (upload: number, { aggregation, workers }: RunConfig) =>
+  aggregation === 'server' ? (upload * workers) / (workers - 1) : 2 * upload
+
+/** The stored runs of `lab paper gmc-table-2` that have these settings. */
 function listResults(name: string, selector: RowSelector): Result[] {
   const methods = listSweepMethods(storedSweep('gmc-table-2-night'))
   const method = methods.find(({ row }) => matchesRow(row.settings, selector))
   const config = method?.config
-  if (!method || !config) throw new Error(`${JSON.stringify(selector)} has no stored run`)
+  if (!method || !config) return []
   return method.runs.map((run) => ({
     name,
     config: { ...config, seed: Number(run.settings.seed) },
     accuracy: Number(run.accuracy?.averaged),
-    gigabytes: (2 * Number(countRunUpload(run, method))) / 1e9,
+    gigabytes: countTraffic(Number(countRunUpload(run, method)), config) / 1e9,
   }))
 }
 
@@ -117,22 +127,29 @@ export function gossipSummary(): string {
   return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
+const formatResultCells = ({ name, config, accuracy, gigabytes }: Result) => [
+  name,
+  String(config.seed),
+  classesOf(config),
+  String(config.epochs),
+  percentAsPublished(accuracy),
+  formatGigabytes(gigabytes),
+]
+
 /** Each published entry, and below it a line for each of the lab's runs. */
 export function gossipTable(): string {
-  const rows = publishedEntries.flatMap(({ title, row, percent, gigabytes }, index) => [
-    [title, 'the paper', '-', '-', '200', `${percent} %`, formatGigabytes(gigabytes)],
-    ...[...listResults('gossip', row), ...(index === 0 ? fullLengthResults : [])].map(
-      ({ name, config, accuracy, gigabytes }) => [
-        '',
-        name,
-        String(config.seed),
-        classesOf(config),
-        String(config.epochs),
-        percentAsPublished(accuracy),
-        formatGigabytes(gigabytes),
-      ],
-    ),
-  ])
+  const rows = publishedEntries.flatMap(({ title, row, percent, gigabytes }, index) => {
+    const comparisons = comparisonRuns.filter(({ entry }) => entry === title)
+    const results = [
+      ...listResults('gossip', row),
+      ...comparisons.flatMap((comparison) => listResults(comparison.name, comparison.row)),
+      ...(index === 0 ? fullLengthResults : []),
+    ]
+    return [
+      [title, 'the paper', '-', '-', '200', `${percent} %`, formatGigabytes(gigabytes)],
+      ...results.map((result) => ['', ...formatResultCells(result)]),
+    ]
+  })
   const header = ['entry', 'run', 'seed', 'effective classes', 'epochs', 'accuracy', 'traffic']
   return formatMarkdownTable(header, rows, { isAligned: false })
 }

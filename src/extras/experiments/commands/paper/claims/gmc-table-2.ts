@@ -17,6 +17,13 @@ export const publishedEntries = [
   { title: 'CIFAR-100, ViT', row: { recipe: 'cifar100-vit' }, percent: 57.77, gigabytes: 6.1 },
 ]
 
+/** Further runs, each beside the published entry with that title. */
+export const comparisonRuns = [
+  { entry: 'CIFAR-10, ResNet20', name: 'gossip with GroupNorm', row: { model: 'resnet20-gn' } },
+  { entry: 'CIFAR-10, ResNet20', name: 'server', row: { recipe: 'cifar10-resnet20' } },
+  { entry: 'CIFAR-100, ResNet20', name: 'server', row: { recipe: 'cifar100-resnet20' } },
+]
+
 const everyRun = {
   backend: 'int16',
   workers: 8,
@@ -27,6 +34,15 @@ const everyRun = {
   ownModelTests: 50,
 }
 
+const resnetRun = {
+  ...everyRun,
+  epochs: 20,
+  // This gives the 1,440 steps of the best trial, which had fewer training images.
+  batchSize: 86,
+  learningRate: 0.016,
+  freezeBatchNorm: 0.5,
+}
+
 export const gmcTable2: Claim = {
   name: 'gmc-table-2',
   paper: 'GMC, Table 2, by gossip',
@@ -35,15 +51,7 @@ export const gmcTable2: Claim = {
   sweeps: {
     night: [
       {
-        base: {
-          ...everyRun,
-          recipe: 'cifar10-resnet20',
-          epochs: 20,
-          // This gives the 1,440 steps of the best trial, which had fewer training images.
-          batchSize: 86,
-          learningRate: 0.016,
-          freezeBatchNorm: 0.5,
-        },
+        base: { ...resnetRun, recipe: 'cifar10-resnet20' },
         axes: { dataset: ['cifar10', 'cifar100'] },
       },
       {
@@ -64,18 +72,50 @@ export const gmcTable2: Claim = {
         axes: { recipe: 'cifar100-vit' },
         maxSeeds: 1,
       },
+      {
+        // docs/results/sweeps/eight-workers-server.yaml has the trials of its codec.
+        base: {
+          ...resnetRun,
+          algorithm: 'd-muon',
+          aggregation: 'server',
+          compressor: 'identity',
+          valueBits: 2,
+          compressDownlink: true,
+        },
+        axes: { recipe: ['cifar10-resnet20', 'cifar100-resnet20'] },
+        maxSeeds: 1,
+      },
+      {
+        // The published network. In eight-workers-groupnorm.yaml, half the learning rate was no better.
+        base: {
+          ...resnetRun,
+          recipe: 'cifar10-resnet20',
+          whitening: false,
+          identityInit: false,
+          freezeBatchNorm: 0,
+        },
+        axes: { model: 'resnet20-gn' },
+        maxSeeds: 1,
+      },
     ],
   },
   // Seed 1 has an unusually mild skew on CIFAR-10, so it does not come first.
   seeds: { night: [2, 1, 3] },
   comparisons: [],
   benchmark: {
-    rows: publishedEntries.map(({ title, row, percent, gigabytes }) => ({
-      title,
-      row,
-      accuracy: `${percent} % with ${gigabytes.toFixed(2)} GB`,
-    })),
+    rows: [
+      ...publishedEntries.map(({ title, row, percent, gigabytes }) => ({
+        title,
+        row,
+        accuracy: `${percent} % with ${gigabytes.toFixed(2)} GB`,
+      })),
+      ...comparisonRuns.map(({ entry, name, row }) => ({
+        title: `${entry}, ${name}`,
+        row,
+        accuracy: '-',
+      })),
+    ],
     differences:
-      'The paper trains for 200 epochs through a parameter server, and its ResNet20 has GroupNorm. Ours has BatchNorm, a whitening layer and label smoothing, so this compares whole recipes, and not algorithms. The published traffic is a worker’s upload plus download, which here is twice the upload.',
+      'The paper trains for 200 epochs through a parameter server, and its ResNet20 has GroupNorm. Ours has BatchNorm, a whitening layer and label smoothing, so this compares whole recipes, and not algorithms. The published traffic is a worker’s upload plus download, which by gossip is twice the upload. The server is one of the workers, so there it is 8/7 of the upload per worker.',
   },
 }
