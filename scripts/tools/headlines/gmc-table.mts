@@ -86,7 +86,7 @@ function listResults(name: string, selector: RowSelector): Result[] {
   const methods = listSweepMethods(storedSweep('gmc-table-2-night'))
   const method = methods.find(({ row }) => matchesRow(row.settings, selector))
   const config = method?.config
-  if (!method || !config) return []
+  if (!method || !config) throw new Error(`${JSON.stringify(selector)} has no stored run`)
   return method.runs.map((run) => ({
     name,
     config: { ...config, seed: Number(run.settings.seed) },
