@@ -11,6 +11,7 @@ import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { startServer } from '../../src/cli/server/server.ts'
 import { simulate } from '../../src/cluster/index.ts'
 import {
+  addToArray,
   buildGraph,
   buildModel,
   chooseBackend,
@@ -22,7 +23,6 @@ import {
   parseRunConfig,
   shapes10,
 } from '../../src/engine/index.ts'
-import { addMessage } from '../../src/p2p/exchange/combine.ts'
 import { decodeFrame, encodeFrame, type RoundFrame } from '../../src/p2p/wire/frame.ts'
 import { joinRoom, linksOf, ownSeconds, readFlags, until } from '../support/harness.mts'
 import { roundCost } from './support/round-cost.ts'
@@ -177,7 +177,7 @@ function codingSecondsPerByte(name: ModelName): MachineTimes['codingSecondsPerBy
   const read = () => {
     const decoded = decodeFrame(bytes)
     if (decoded.ok && decoded.frame.type === 'round')
-      addMessage(sum, decoded.frame.arrays[0].message, 0.5)
+      addToArray(sum, 0.5, decoded.frame.arrays[0].message)
   }
   return { made: perByte(() => encodeFrame(frame)), read: perByte(read) }
 }

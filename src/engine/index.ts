@@ -40,7 +40,7 @@ export {
   openSeparateGpu,
   profileStep,
 } from './backends/index.ts'
-export { createPlainVectorSpace } from './backends/plain/vector.ts'
+export { createFloat64VectorSpace, createPlainVectorSpace } from './backends/plain/device.ts'
 export type { KernelTime, StepProfile } from './backends/step-profile.ts'
 export {
   type Backend,
@@ -59,6 +59,7 @@ export type { DispatchWork } from './backends/wgsl/estimate.ts'
 // Basics: errors, the debug log, seeded random numbers, vectors and messages.
 
 export { addDebugChannels, logIgnored, takeDebugChannels } from './base/debug-log.ts'
+export type { QuantizedBits } from './base/device.ts'
 export {
   asSentence,
   extractAdvice,
@@ -69,17 +70,22 @@ export {
   truncateText,
   WRONG_VALUE_PATTERN,
 } from './base/errors.ts'
+export type { LowRankMessage } from './base/low-rank.ts'
 export { LARGE_MODEL_SIZE, Memory } from './base/memory.ts'
 export {
   type AveragingOptions,
+  addToArray,
   countScalars,
-  forEachValue,
-  type LowRankMessage,
+  type DeviceMessage,
+  decodeMessage,
+  listEntries,
   type Message,
+  type MessageSum,
   type PayloadKind,
   payloadKinds,
-  type QuantizedBits,
+  readMessage,
   type VectorKind,
+  type WireMessage,
 } from './base/message.ts'
 export {
   createNormalSampler,
@@ -91,8 +97,10 @@ export {
 } from './base/random.ts'
 export { inBrowser } from './base/runtime.ts'
 export { computeMean, computeMedian, computeProduct, sum } from './base/sums.ts'
-export type { Vector } from './base/vector.ts'
+export { type Vector, VectorSpace } from './base/vector.ts'
 export { sleep, yieldToMessages } from './base/yield.ts'
+export { viewAsMessage } from './compression/device-message.ts'
+export { averageVectors, replaceVectors } from './trainer/vector-rounds.ts'
 
 // Compressors, which choose the part of a vector that is sent.
 
@@ -506,18 +514,15 @@ export { countPublicTrainingExamples, roundDownCount } from './protection/public
 export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'
 export { isLengthSetting, lengthSettings, refuseTwoLengths } from './settings/run-length.ts'
 export {
-  averageWithScalars,
   beginExchange,
   type Communicator,
-  type DryRounds,
-  exchangeVectors,
   type FixedPointArray,
   RosterChanged,
   type RoundArray,
+  type RoundMessage,
   type RoundTimes,
   type SentBytes,
   tradeModelSums,
-  type VectorShape,
 } from './trainer/communicator.ts'
 export {
   createStateFromModel,
@@ -568,7 +573,6 @@ export {
   hasPublicNoise,
 } from './trainer/privacy-budget.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
-export { SharedDevice } from './trainer/shared-device.ts'
 export { lacksLocalResults, toSharedEvent } from './trainer/shared-events.ts'
 export { findReasonAgainstSketches } from './trainer/sketcher.ts'
 export {

@@ -21,6 +21,7 @@ export {
   removeTrailingPunctuation,
   repairLink,
 } from './connection/repair-link.ts'
+export { DeviceLinks } from './exchange/device-links.ts'
 export { Exchange } from './exchange/exchange.ts'
 export type { ExchangeOptions } from './exchange/exchange-options.ts'
 export { listGatherPartners, listGatherSteps } from './exchange/gather.ts'

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   createMemoryNetwork,
-  Exchange,
   type PeerId,
   type Roster,
   type Stall,
@@ -10,6 +9,7 @@ import {
 import {
   computeExpectedMean,
   computeExpectedMix,
+  Exchange,
   InterruptedRound,
   randomVectors,
   ringMatrix,

@@ -164,15 +164,7 @@ function countAlgorithmVectors(config: RunConfig): {
   evaluatedVectors: number
 } {
   const { id, ...hyperparameters } = config.algorithm
-  let allocatedVectorCount = 0
-  const space = {
-    size: 1,
-    zeros() {
-      allocatedVectorCount++
-      return createPlainVectorSpace(1).zeros()
-    },
-  }
-  const memory = new Memory(space)
+  const memory = new Memory(createPlainVectorSpace(1))
   const compressorContext = { size: 1, seed: config.seed, worker: 0 }
   const definition = findAlgorithm(id)
   const algorithm =
@@ -186,7 +178,7 @@ function countAlgorithmVectors(config: RunConfig): {
       isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
     })
   return {
-    keptVectors: allocatedVectorCount,
+    keptVectors: memory.vectorCount,
     evaluatedVectors: [algorithm?.model, algorithm?.evaluationPoint, algorithm?.correction].filter(
       Boolean,
     ).length,

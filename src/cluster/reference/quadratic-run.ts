@@ -8,21 +8,22 @@ import {
   type Algorithm,
   type AlgorithmDefinition,
   type AlgorithmParts,
-  averageWithScalars,
+  averageVectors,
   type Backend,
   beginExchange,
   type Compressor,
   countScalars,
-  exchangeVectors,
   getGradientDecay,
   Memory,
   type Message,
   type OptimizerConfig,
   type Participation,
   RosterChanged,
+  replaceVectors,
   type StepContext,
   tradeModelSums,
   type Vector,
+  viewAsMessage,
 } from '../../engine/index.ts'
 import {
   createMemoryNetwork,
@@ -104,9 +105,8 @@ export async function runQuadratic(
   onStep: (steps: number, workers: QuadraticWorker[], sentFloatCount: number) => Promise<void>,
 ): Promise<void> {
   const counter = new SentFloatCounter(run)
-  const vectorSpace = backend.vectors(run.dimension)
   const workers = createWorkers(run, counter, () => {
-    const memory = new Memory(vectorSpace)
+    const memory = new Memory(backend.vectors(run.dimension))
     const model = memory.vector('model')
     model.write(Float32Array.from(run.initial))
     const { compressor, resetCompressor, optimizer, weightDecay } = run
@@ -240,7 +240,7 @@ function createWorkers(
           takeNextMixingMatrix(),
           rank,
         )
-        return exchangeVectors(vectors, (arrays) => exchange.mix(arrays))
+        return replaceVectors(vectors, viewAsMessage, (parts) => exchange.mixVectors(parts))
       },
       beginMix(vectors) {
         counter.countGossip(
@@ -255,10 +255,8 @@ function createWorkers(
       average(vectors, extraNumbers) {
         const floatCount = Object.keys(vectors).length * run.dimension
         counter.countServerRound(floatCount, floatCount)
-        return exchangeVectors(vectors, (arrays) =>
-          averageWithScalars(arrays, extraNumbers, (allArrays) =>
-            exchange.average(allArrays, participation?.ranks),
-          ),
+        return replaceVectors(vectors, viewAsMessage, (parts) =>
+          averageVectors(exchange, parts, { scalars: extraNumbers, ranks: participation?.ranks }),
         )
       },
       async averageMessage(message, { kind = 'gradient', ...options } = {}) {
@@ -271,9 +269,7 @@ function createWorkers(
       },
       async averageSideData(extraNumbers) {
         if (extraNumbers)
-          await averageWithScalars([], extraNumbers, (allArrays) =>
-            exchange.average(allArrays, participation?.ranks),
-          )
+          await averageVectors(exchange, [], { scalars: extraNumbers, ranks: participation?.ranks })
         // The result is this worker's weight in the average, and all workers weigh the same here.
         return 1
       },
@@ -299,7 +295,7 @@ function createWorkers(
     return {
       algorithm,
       clock,
-      step: (step) => algorithm.step(createStepContext(step)),
+      step: (step) => algorithm.step(createStepContext(step)).finally(() => memory.space.endStep()),
       sentPayloadBytes: () => exchange.sentBytes().payload,
       dispose() {
         exchange.close()

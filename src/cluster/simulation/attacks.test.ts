@@ -70,7 +70,11 @@ async function combined(
     }
     return new WorkerExchange({ ...place, config, worker, stepsDone: () => 0, onEvent: () => {} })
   })
-  await Promise.all(exchanges.map((exchange, i) => exchange[round](arrays[i])))
+  await Promise.all(
+    exchanges.map(async (exchange, i) =>
+      round === 'mix' ? (await exchange.beginMix(arrays[i]))() : exchange.average(arrays[i]),
+    ),
+  )
   return arrays.map(([{ values }]) => values[0])
 }
 

@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeMessage } from '../../engine/base/message.ts'
+import { decodeMessage, readMessage } from '../../engine/base/message.ts'
 import {
   compressorSchema,
   createCompressor,
@@ -53,11 +53,9 @@ function compressed(
   const vector = createPlainVectorSpace(values.length).zeros()
   vector.write(values)
   const config = compressorSchema.parse({ id, ...(id !== 'identity' && { ratio }) })
-  return createCompressor(
-    config,
-    { size: values.length, tensors, seed: 1, worker: 0 },
-    bits,
-  ).compress(vector, 0)
+  return createCompressor(config, { size: values.length, tensors, seed: 1, worker: 0 }, bits)
+    .compress(vector, 0)
+    .then(readMessage)
 }
 
 const squared = (a: Float32Array, b?: Float32Array) =>

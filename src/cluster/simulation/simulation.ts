@@ -14,12 +14,13 @@ import {
   getModality,
   type Insight,
   isPersonalized,
+  isWgsl,
   type RunConfig,
-  SharedDevice,
   yieldToMessages,
 } from '../../engine/index.ts'
 import {
   createMemoryNetwork,
+  DeviceLinks,
   type MemoryNetwork,
   type Roster,
   type SimulatedClock,
@@ -44,6 +45,9 @@ import { runToSummary, type SimulationResult } from './whole-run.ts'
  * sent to the UI.
  */
 const MAX_SHOWN_PARAMETERS = 4_000_000
+
+const IMPLAUSIBLE_MESSAGE =
+  'A message was far larger than usual, or not finite. From now on, each is checked before it is added, which is slower.'
 
 /**
  * Returns whether an insight (data for the UI) is passed on. The models of many workers are large,
@@ -95,7 +99,7 @@ class SingleThreadSimulation implements LocalSimulation {
   private readonly ranks: number[]
   private readonly network: MemoryNetwork
   private readonly workers: RunWorker[] = []
-  private readonly sharedDevice = new SharedDevice()
+  private readonly deviceLinks?: DeviceLinks
   private roster: Roster
   /** The number of examples of each class, by rank. */
   private classCounts: number[][] = []
@@ -128,6 +132,11 @@ class SingleThreadSimulation implements LocalSimulation {
       seed: config.seed,
       ports: portsByRemotePeer,
     })
+    // Simulated time is computed from frames that are really sent, and an attack must meet a guard
+    // that can refuse it at once.
+    const needsFrames = links || config.attack !== 'none' || this.ranks.length < config.workers
+    if (isWgsl(options.backend.choice.name) && !needsFrames)
+      this.deviceLinks = new DeviceLinks(() => this.renewRoster(IMPLAUSIBLE_MESSAGE))
   }
 
   async prepare(data: RunData): Promise<void> {
@@ -170,10 +179,7 @@ class SingleThreadSimulation implements LocalSimulation {
       backend: simulatesTime
         ? withSimulatedClock(backend, clock)
         : withBatchedWorkers(backend, this.ranks.length),
-      // Simulated time is computed from the messages that are really sent, so workers must then not
-      // exchange vectors directly on the GPU.
-      sharedDevice:
-        !simulatesTime && this.ranks.length === config.workers ? this.sharedDevice : undefined,
+      deviceLinks: this.deviceLinks,
       onEvent: (event) => onEvent?.(event),
       onInsight: (insight) => {
         if (isWorthShowing(insight, config)) onInsight?.(insight)
@@ -201,7 +207,6 @@ class SingleThreadSimulation implements LocalSimulation {
   }
 
   renewRoster = (message: string): void => {
-    this.sharedDevice.clear()
     this.roster = { ...this.roster, number: this.roster.number + 1 }
     for (const worker of this.workers) worker.changeRoster(this.roster, message)
   }
@@ -264,7 +269,6 @@ class SingleThreadSimulation implements LocalSimulation {
 
   dispose(): void {
     for (const worker of this.workers) worker.dispose()
-    this.sharedDevice.clear()
   }
 
   private listClocks(): SimulatedClock[] {

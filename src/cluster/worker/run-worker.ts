@@ -15,7 +15,6 @@ import {
   getTask,
   hasDpOnOwnData,
   hasPublicNoise,
-  hasSecureAggregation,
   LabError,
   type RunConfig,
   randomStream,
@@ -30,7 +29,7 @@ import { createRecoveryOptions } from './recovery.ts'
 import { loadStartingModel } from './run-model.ts'
 import type { NumberedWorkerOptions, RunWorker, RunWorkerOptions, TrainingFacts } from './types.ts'
 import { createWorkerControls, type PreparedWorker } from './worker-controls.ts'
-import { sendersLearnOfDrops, WorkerExchange } from './worker-exchange.ts'
+import { WorkerExchange } from './worker-exchange.ts'
 
 /** @throws LabError if the configuration asks for something that is not available here */
 export async function createRunWorker(givenOptions: RunWorkerOptions): Promise<RunWorker> {
@@ -174,15 +173,11 @@ function createPrivacyNoiseSource(
 }
 
 function createExchangeOptions(
-  { config, sharedDevice, renewRoster, onRoundEnd, onPaused }: RunWorkerOptions,
+  { renewRoster, onRoundEnd, onPaused }: RunWorkerOptions,
   exchange: WorkerExchange,
-): Pick<TrainerOptions, 'communicator' | 'sharedGpu' | 'onRoundEnd' | 'onPaused'> {
+): Pick<TrainerOptions, 'communicator' | 'onRoundEnd' | 'onPaused'> {
   return {
     communicator: exchange,
-    sharedGpu:
-      sharedDevice && canCombineOnGpu(config)
-        ? { device: sharedDevice, rounds: exchange }
-        : undefined,
     onRoundEnd(save) {
       // Gradient tracking and compressed gossip rely on every message, so their state must be
       // repaired after one was refused.
@@ -198,14 +193,3 @@ function createExchangeOptions(
     },
   }
 }
-
-/**
- * Whether rounds are plain weighted sums, which a GPU that holds all simulated workers can compute.
- */
-const canCombineOnGpu = (config: RunConfig): boolean =>
-  config.attack === 'none' &&
-  config.robustAggregation === 'none' &&
-  !config.float16 &&
-  config.maxStaleness === 0 &&
-  !sendersLearnOfDrops(config) &&
-  !hasSecureAggregation(config)

@@ -10,12 +10,11 @@ import type {
   MetricEvent,
   RunConfig,
   SelfTest,
-  SharedDevice,
   Trainer,
   TrainerOptions,
   WorkerState,
 } from '../../engine/index.ts'
-import type { PeerId, Roster, Stall, Transport } from '../../p2p/index.ts'
+import type { DeviceLinks, PeerId, Roster, Stall, Transport } from '../../p2p/index.ts'
 import type { DataLoader } from './data-loader.ts'
 
 export interface RunWorkerOptions {
@@ -55,8 +54,8 @@ export interface RunWorkerOptions {
   evaluatesAtStart?: boolean
   load: DataLoader
   backend: Backend
-  /** Set if all workers of the run have this backend, so that a GPU can combine their vectors. */
-  sharedDevice?: SharedDevice
+  /** Set if all workers of the run compute on this backend's GPU, where their messages can stay. */
+  deviceLinks?: DeviceLinks
   onEvent(event: MetricEvent): void
   /** Receives data that only the UI needs, such as the worker's model. */
   onInsight?(insight: Insight): void

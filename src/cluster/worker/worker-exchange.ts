@@ -46,7 +46,10 @@ export const computeMaxFrameBytes = (config: RunConfig): number =>
   )
 
 interface WorkerExchangeOptions
-  extends Pick<ExchangeOptions, 'run' | 'self' | 'roster' | 'transport' | 'onStalled'> {
+  extends Pick<
+    ExchangeOptions,
+    'run' | 'self' | 'roster' | 'transport' | 'deviceLinks' | 'onStalled'
+  > {
   config: RunConfig
   worker: number
   /** From a checkpoint: the usual norms of received vectors, and the counts of refused ones. */
@@ -174,7 +177,7 @@ export class WorkerExchange extends Exchange {
  * Whether a sender learns that its message was lost, so that the link fails in both directions. The
  * mixing matrix of an undirected graph then stays doubly stochastic.
  */
-export const sendersLearnOfDrops = (config: RunConfig): boolean =>
+const sendersLearnOfDrops = (config: RunConfig): boolean =>
   config.dropRate > 0 && Boolean(findAlgorithm(config.algorithm)?.reliesOnConservedSum)
 
 /**

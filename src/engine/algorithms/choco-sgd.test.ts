@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createPlainVectorSpace } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/device.ts'
 import { Memory } from '../base/memory.ts'
 import { decodeMessage, type Message } from '../base/message.ts'
 import { exactTopK } from '../compression/top-k.ts'

@@ -48,7 +48,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       writeCopiesPull: copies.writePull,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         const unsentChange = scratch.set(x).add(-1, copies.ownCopy)
         const increment = await compressor.compress(unsentChange, context.step)
         await copies.gossip(x, gamma, increment, context)

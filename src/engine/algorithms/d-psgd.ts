@@ -35,7 +35,7 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     return {
       model: x,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         await context.mix({ model: x })
       },
       async onRosterChange() {},

@@ -42,7 +42,7 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         meanGradient.set(await context.gradient(x))
         await context.average({ gradient: meanGradient })
-        await takeStep(x, meanGradient, context)
+        takeStep(x, meanGradient, context)
       },
       // Some workers may have taken the step in which others were interrupted, so models and
       // optimizers can differ.

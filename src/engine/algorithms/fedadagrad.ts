@@ -6,7 +6,7 @@ import type { AlgorithmDefinition } from './types.ts'
 const adaptiveAlgorithm = defineAdaptiveAlgorithm(
   'FedAdagrad',
   'FedAdam whose steps only become shorter',
-  (v, square) => v + square,
+  (m, v, d) => m.add(v, m.mul(d, d)),
   'v = v + d^2',
   line`v \leftarrow v + d^2`,
 )

@@ -4,6 +4,8 @@
  */
 
 import { z } from 'zod'
+import type { Formula } from '../base/formula.ts'
+import { addRatio, addSquare } from '../optimizers/adam.ts'
 import {
   coefficientField,
   localSteps,
@@ -27,8 +29,8 @@ const hyperparameters = z.object({
   localSteps,
 })
 
-/** Returns the new mean square of a parameter from the old one and the square of its step. */
-type MeanSquareUpdate = (v: number, square: number, squareBeta: number) => number
+/** The new mean square of a parameter, from the old one, its step, squareBeta and 1 - squareBeta. */
+type MeanSquareUpdate = Formula
 
 /**
  * FedAdam: each parameter's mean step is divided by the root mean square of its steps so far.
@@ -40,7 +42,7 @@ type MeanSquareUpdate = (v: number, square: number, squareBeta: number) => numbe
 export const fedadam: AlgorithmDefinition<typeof hyperparameters.shape> = defineAdaptiveAlgorithm(
   'FedAdam',
   'FedAvg with its own step length for each parameter',
-  (v, square, beta) => beta * v + (1 - beta) * square,
+  addSquare,
   'v = squareBeta v + (1 - squareBeta) d^2',
   line`v \leftarrow \squareBeta\, v + (1 - \squareBeta)\, d^2`,
 )
@@ -104,28 +106,10 @@ function createAdaptiveAlgorithm(
   initialSquares.write(new Float32Array(initialSquares.size).fill(tau * tau))
   const [v, u] = [parts.memory.vector('v', initialSquares), parts.memory.vector('u')]
   initialSquares.dispose()
-  // The outer step is computed on the CPU. That costs little, since the model has just been
-  // averaged there, and gives the same result on every backend.
-  return createWithOuterStep(
-    { localSteps },
-    parts,
-    { momentum: u, tracker: v },
-    async (x, roundStartModel) => {
-      const [nextModel, meanModel, momentum, squares] = await Promise.all([
-        roundStartModel.read(),
-        x.read(),
-        u.read(),
-        v.read(),
-      ])
-      for (let k = 0; k < nextModel.length; k++) {
-        const d = meanModel[k] - nextModel[k]
-        momentum[k] = outerBeta * momentum[k] + (1 - outerBeta) * d
-        squares[k] = updateMeanSquare(squares[k], d * d, squareBeta)
-        nextModel[k] += (serverLr * momentum[k]) / (Math.sqrt(squares[k]) + tau)
-      }
-      u.write(momentum)
-      v.write(squares)
-      x.write(nextModel)
-    },
-  )
+  return createWithOuterStep({ localSteps }, parts, { momentum: u, tracker: v }, (x, start) => {
+    const d = x.add(-1, start)
+    u.scale(outerBeta).add(1 - outerBeta, d)
+    v.assign(updateMeanSquare, v, d, squareBeta, 1 - squareBeta)
+    x.assign(addRatio, start, serverLr, u, v, tau)
+  })
 }

@@ -37,7 +37,7 @@ export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
     return {
       model: x,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps === 0) await context.average({ model: x })
       },
       async onRosterChange() {},

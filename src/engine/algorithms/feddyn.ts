@@ -59,7 +59,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       async step(context) {
         const g = await context.gradient(x)
-        await takeStep(
+        takeStep(
           x,
           g.add(dynamicAlpha, x).add(-dynamicAlpha, roundStartModel).add(dynamicAlpha, p),
           context,

@@ -49,7 +49,7 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       async step(context) {
         const g = await context.gradient(x)
-        await takeStep(x, g.add(proximalMu, x).add(-proximalMu, modelAtRoundStart), context)
+        takeStep(x, g.add(proximalMu, x).add(-proximalMu, modelAtRoundStart), context)
         if ((context.step + 1) % localSteps !== 0) return
         await context.average({ model: x })
         modelAtRoundStart.set(x)

@@ -10,7 +10,11 @@ import { defineAdaptiveAlgorithm } from './fedadam.ts'
 export const fedyogi = defineAdaptiveAlgorithm(
   'FedYogi',
   'FedAdam whose step lengths change more slowly',
-  (v, square, beta) => (v === square ? v : v + (1 - beta) * (v > square ? -square : square)),
+  (m, v, d, _, share) => {
+    const square = m.mul(d, d)
+    const sign = m.sub(m.above(square, v), m.above(v, square))
+    return m.add(v, m.mul(share, m.mul(sign, square)))
+  },
   'v = v - (1 - squareBeta) d^2 sign(v - d^2)',
   line`v \leftarrow v - (1 - \squareBeta)\, d^2 \operatorname{sign}(v - d^2)`,
 )

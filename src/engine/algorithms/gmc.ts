@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Message } from '../base/message.ts'
+import { readMessage, type WireMessage } from '../base/message.ts'
 import { beta } from '../optimizers/hyperparameters.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
@@ -52,7 +52,7 @@ export function createGmc(
   const { model: x, memory, compressor } = parts
   const e = memory.vector('e')
   const gradientPoint = lambda === undefined ? x : memory.scratch()
-  const q = memory.value<Message | null>('q', null)
+  const q = memory.value<WireMessage | null>('q', null)
   return {
     model: x,
     async step(context) {
@@ -61,7 +61,7 @@ export function createGmc(
       e.add(residualHoldsSteps ? eta : 1, await context.gradient(gradientPoint))
       if (q.value) e.addMessage(beta, q.value)
       const sentMessage = await compressor.compress(e, context.step)
-      q.value = await context.averageMessage(sentMessage)
+      q.value = await readMessage(await context.averageMessage(sentMessage))
       e.addMessage(-1, sentMessage)
       x.addMessage(residualHoldsSteps ? -1 : -eta, q.value)
     },

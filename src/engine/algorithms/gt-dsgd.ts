@@ -58,7 +58,7 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         // Plain SGD steps before the gossip, and any other optimizer after it.
         if (!takeOptimizerStep) x.add(-context.learningRate, v)
         await context.mix({ model: x, tracker: v })
-        await takeOptimizerStep?.(x, g.set(v), context)
+        takeOptimizerStep?.(x, g.set(v), context)
       },
       async onRosterChange(context) {
         // Workers have joined or left. Centering makes the sum of v - g_before over the workers

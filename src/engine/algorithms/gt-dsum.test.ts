@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createPlainVectorSpace } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/device.ts'
 import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
 import { parseRunConfig } from '../settings/resolve.ts'

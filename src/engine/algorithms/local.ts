@@ -29,7 +29,7 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
     return {
       model: x,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
       },
       async onRosterChange() {},
     }

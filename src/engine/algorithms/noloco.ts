@@ -53,7 +53,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
     return {
       model: x,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0) return
         await context.mix({ model: x })
         u.scale(pairBeta).add(outerLr, x).add(-outerLr, modelAtRoundStart)

@@ -59,7 +59,7 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
           endMix = await context.beginMix({ model: mixedStartModel })
           isMixing.value = true
         }
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0 || !isMixing.value) return
         await (endMix ?? context.mixSideData)?.()
         isMixing.value = false

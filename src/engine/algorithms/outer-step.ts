@@ -20,7 +20,7 @@ export function createWithOuterStep(
   return {
     model: x,
     async step(context) {
-      await takeStep(x, await context.gradient(x), context)
+      takeStep(x, await context.gradient(x), context)
       if ((context.step + 1) % localSteps !== 0) return
       await context.average({ model: x })
       await outerStep(x, start, context.learningRate)

@@ -61,7 +61,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     return {
       model: x,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         const ownModel = await x.read()
         const messages = new Map(
           context.neighbors().map((j) => [j, sumModels(ownModel, receivedSums.value, j)]),

@@ -61,7 +61,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
     return {
       model: x,
       async step(context) {
-        await takeStep(x, await context.gradient(x), context)
+        takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0) return
         e.scale(errorBeta).add(1, roundStartModel).add(-1, x)
         const sentMessage = await compressor.compress(e, context.step)

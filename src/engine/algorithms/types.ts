@@ -9,7 +9,7 @@
 
 import type { z } from 'zod'
 import type { Memory } from '../base/memory.ts'
-import type { AveragingOptions, Message, VectorKind } from '../base/message.ts'
+import type { AveragingOptions, Message, VectorKind, WireMessage } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Compressor } from '../compression/types.ts'
 import type { LocalStepParts, OptimizerConfig } from '../optimizers/index.ts'
@@ -94,9 +94,9 @@ export interface StepContext {
    * rank.
    */
   tradeMessages(
-    messages: ReadonlyMap<number, readonly Message[]>,
+    messages: ReadonlyMap<number, readonly WireMessage[]>,
     kind?: VectorKind,
-  ): Promise<Map<number, Message[]>>
+  ): Promise<Map<number, WireMessage[]>>
 }
 
 /** What an algorithm can see and do after the roster has changed, before training continues. */

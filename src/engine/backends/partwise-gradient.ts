@@ -12,10 +12,7 @@ import type { ModelRunner } from './types.ts'
 export class PartwiseGradient {
   private vectors: { partGradient: Vector; stateBefore: Vector; stateAfter: Vector } | null = null
 
-  constructor(
-    private readonly runner: Pick<ModelRunner, 'model' | 'space' | 'state'>,
-    private readonly createStateVector: () => Vector,
-  ) {}
+  constructor(private readonly runner: Pick<ModelRunner, 'model' | 'space' | 'state'>) {}
 
   /** @param computePart writes the gradient of a part, and updates the running statistics */
   async compute(
@@ -29,8 +26,8 @@ export class PartwiseGradient {
     if (parts.length < 2 || !state) return computePart(batch, into)
     this.vectors ??= {
       partGradient: space.zeros(),
-      stateBefore: this.createStateVector(),
-      stateAfter: this.createStateVector(),
+      stateBefore: space.zeros(state.size),
+      stateAfter: space.zeros(state.size),
     }
     const { partGradient, stateBefore, stateAfter } = this.vectors
     const share = 1 / parts.length

@@ -10,7 +10,16 @@
  *     1          header: one bfloat16 level   bit 0: negative
  */
 
-import type { CodedMessage, Message, QuantizedBits } from './message.ts'
+import type { QuantizedBits } from './device.ts'
+
+/** A dense, quantized message. */
+export interface CodedMessage {
+  kind: 'dense'
+  size: number
+  values: Float32Array
+  bits: QuantizedBits
+  codes: Uint8Array
+}
 
 export const CODE_GROUP_SIZE = 64
 
@@ -90,37 +99,66 @@ export function decodeCodes(codes: Uint8Array, count: number, bits: QuantizedBit
   return values
 }
 
-/**
- * Creates a dense message whose values are computed on first access. Backends with kernels for
- * codes never access them.
- */
-export function createLazyMessage(
+/** Creates a message whose values are decoded on first access. A device decodes the codes itself. */
+export function createCodedMessage(
   size: number,
-  compute: () => Float32Array,
-): Extract<Message, { kind: 'dense' }> {
+  bits: QuantizedBits,
+  codes: Uint8Array,
+): CodedMessage {
   let values: Float32Array | undefined
   return {
     kind: 'dense',
     size,
+    bits,
+    codes,
     get values() {
-      values ??= compute()
+      values ??= decodeCodes(codes, size, bits)
       return values
     },
   }
 }
 
-export const createCodedMessage = (
-  size: number,
-  bits: QuantizedBits,
-  codes: Uint8Array,
-): CodedMessage =>
-  Object.assign(
-    createLazyMessage(size, () => decodeCodes(codes, size, bits)),
-    { bits, codes },
-  )
+export const isCoded = (message: { kind: string }): message is CodedMessage =>
+  message.kind === 'dense' && 'codes' in message && message.codes !== undefined
 
-export const isCoded = (message: Message): message is CodedMessage =>
-  message.kind === 'dense' && !!message.bits && !!message.codes
+/** Puts the same header, which is a scale or a level, in front of the codes of all groups. */
+export function joinCodes(
+  count: number,
+  bits: 8 | 1,
+  header: number,
+  codes: Uint8Array | Int8Array,
+): Uint8Array {
+  const bytes = new Uint8Array(countValueBytes(count, bits))
+  const groupCount = Math.ceil(count / CODE_GROUP_SIZE)
+  scratchFloat[0] = header
+  if (bits === 1) new Uint16Array(bytes.buffer, 0, groupCount).fill(scratchBits[0] >>> 16)
+  else new Float32Array(bytes.buffer, 0, groupCount).fill(header)
+  bytes.set(codes, getCodesOffset(count, bits))
+  return bytes
+}
+
+/** On a device, the codes begin at a whole word, and have room for a whole last group. */
+export const countHeaderWords = (count: number, bits: QuantizedBits) =>
+  Math.ceil(getCodesOffset(count, bits) / 4)
+export const countDeviceWords = (count: number, bits: QuantizedBits) =>
+  countHeaderWords(count, bits) + (Math.ceil(count / CODE_GROUP_SIZE) * CODE_GROUP_SIZE * bits) / 32
+
+/** Returns the bytes of a message as a device keeps them. */
+export function toDeviceWords({ size, bits, codes }: Omit<CodedMessage, 'kind' | 'values'>) {
+  const words = new Float32Array(countDeviceWords(size, bits))
+  const bytes = new Uint8Array(words.buffer)
+  const codesOffset = getCodesOffset(size, bits)
+  bytes.set(codes.subarray(0, codesOffset))
+  bytes.set(codes.subarray(codesOffset), 4 * countHeaderWords(size, bits))
+  return words
+}
+
+/** The inverse of `toDeviceWords`, which overwrites the words. */
+export function fromDeviceWords(words: Float32Array, size: number, bits: QuantizedBits) {
+  const bytes = new Uint8Array(words.buffer, words.byteOffset, words.byteLength)
+  bytes.copyWithin(getCodesOffset(size, bits), 4 * countHeaderWords(size, bits))
+  return createCodedMessage(size, bits, bytes.subarray(0, countValueBytes(size, bits)))
+}
 
 /** For each byte, the number of its 2-bit codes that have the second level. */
 const secondLevelCounts = Uint8Array.from(

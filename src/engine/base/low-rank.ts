@@ -4,9 +4,22 @@
  * tensors lie side by side in two quantized arrays (codes.ts).
  */
 
-import { countValueBytes, createCodedMessage } from './codes.ts'
-import type { FactoredShape } from './factors.ts'
-import type { LowRankMessage } from './message.ts'
+import { type CodedMessage, countValueBytes, createCodedMessage } from './codes.ts'
+import type { Product } from './device.ts'
+
+export interface FactoredShape {
+  rows: number
+  columns: number
+  rank: number
+}
+
+export interface LowRankMessage {
+  kind: 'low-rank'
+  size: number
+  shapes: readonly FactoredShape[]
+  left: CodedMessage
+  right: CodedMessage
+}
 
 export const MAX_RANK = 32
 export const LEFT_BITS = 4
@@ -46,4 +59,20 @@ export function createLowRankMessage(
     left: createCodedMessage(left, LEFT_BITS, leftCodes),
     right: createCodedMessage(right, RIGHT_BITS, rightCodes),
   }
+}
+
+/** Returns the product L' R of each tensor: `a` is its left factor, `b` its right one. */
+export function listExpansions(shapes: readonly FactoredShape[]): Product[] {
+  let [offset, leftOffset, rightOffset] = [0, 0, 0]
+  return shapes.map(({ rows, columns, rank }) => {
+    const [out, a, b] = [
+      { offset },
+      { offset: leftOffset, isTransposed: true },
+      { offset: rightOffset },
+    ]
+    offset += rows * columns
+    leftOffset += rank * rows
+    rightOffset += rank * columns
+    return { rows, columns, depth: rank, out, a, b }
+  })
 }

@@ -110,6 +110,11 @@ export class Memory {
     for (const [name, cell] of this.cells) cell.value = this.restorePointValues.get(name)
   }
 
+  /** The number of its vectors, with those for temporary values. */
+  get vectorCount(): number {
+    return this.vectorsByName.size + this.scratchVectors.length
+  }
+
   /** Returns a vector that `vector` has created, or undefined if there is none of this name. */
   findVector(name: string): Vector | undefined {
     return this.vectorsByName.get(name)
@@ -158,5 +163,6 @@ export class Memory {
       ...this.restorePointVectors.values(),
     ])
       vector.dispose()
+    this.space.dispose()
   }
 }

@@ -1,16 +1,19 @@
 /*
- * Messages: vectors in the forms in which compressors produce them and workers send them.
+ * Messages: vectors in the forms in which compressors produce them and workers send them. `size` is
+ * always the length of the complete vector.
  */
 
-import { expandFactors, type FactoredShape } from './factors.ts'
+import { type CodedMessage, createCodedMessage, joinCodes } from './codes.ts'
+import type { Entries, QuantizedBits, Span } from './device.ts'
+import { type LowRankMessage, listExpansions } from './low-rank.ts'
+import { multiplyArrays } from './products.ts'
 
-/**
- * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are
- * zero. `size` is the length of the complete vector.
- */
-export type Message =
+export type Message = WireMessage | DeviceMessage | MessageSum
+
+/** A message in main memory, which is plain data. Entries that it does not name are zero. */
+export type WireMessage =
   /** all values */
-  | ({ kind: 'dense'; size: number; values: Float32Array } & Quantized & WeightedSum)
+  | ({ kind: 'dense'; size: number; values: Float32Array } & Quantized)
   /** values at strictly ascending positions */
   | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
   /**
@@ -27,39 +30,38 @@ export type Message =
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
   | LowRankMessage
 
-/** Each tensor as the product of two thin matrices (low-rank.ts). */
-export interface LowRankMessage {
-  kind: 'low-rank'
-  size: number
-  shapes: readonly FactoredShape[]
-  left: CodedMessage
-  right: CodedMessage
-}
-
 /**
  * The fields of a quantized message. `codes` are the bytes that are sent in place of the rounded
  * values (codes.ts), with `bits` bits for each value.
  */
 type Quantized = { bits?: QuantizedBits; codes?: Uint8Array }
 
-export type QuantizedBits = 16 | 8 | 4 | 2 | 1
-
-/** A dense, quantized message. */
-export type CodedMessage = {
-  kind: 'dense'
-  size: number
-  values: Float32Array
-} & Required<Quantized>
-
 /**
- * A weighted sum of quantized or of low-rank messages also lists them, so that a backend's kernels
- * can add them up without decoding them first.
+ * A message that is still on the device where it was encoded. It lasts until its worker's step
+ * ends, so whoever keeps it longer must `read` or `retain` it.
  */
-interface WeightedSum {
-  terms?: readonly Term<CodedMessage>[]
-  lowRankTerms?: readonly Term<LowRankMessage>[]
+export interface DeviceMessage {
+  readonly kind: 'device'
+  readonly size: number
+  /** Its length on the wire. */
+  readonly bytes: number
+  /** As in `countScalars`. */
+  readonly scalars: number
+  addTo(target: Span, factor: number): void
+  read(): Promise<WireMessage>
+  readSquaredNorm(): Promise<number>
+  /** Each call needs one more call of `release`. */
+  retain(): void
+  release(): void
 }
-type Term<Sent> = { weight: number; message: Sent }
+
+/** The result of a round, which the device adds up: sum_j weight_j message_j / divisor. */
+export interface MessageSum {
+  kind: 'sum'
+  size: number
+  terms: readonly { weight: number; message: Message }[]
+  divisor: number
+}
 
 /** Options for averaging messages. */
 export interface AveragingOptions {
@@ -72,63 +74,94 @@ export interface AveragingOptions {
   answer?(mean: Message): Promise<Message>
 }
 
-export type MessageKind = Message['kind']
+/** Brings a message into main memory, and adds up a sum there. */
+export async function readMessage(message: Message): Promise<WireMessage> {
+  if (message.kind === 'device') return message.read()
+  if (message.kind !== 'sum') return message
+  const terms = message.terms.map(async (term) => ({
+    ...term,
+    message: await readMessage(term.message),
+  }))
+  const values = decodeMessage({ ...message, terms: await Promise.all(terms) })
+  return { kind: 'dense', size: message.size, values }
+}
 
-/** Calls back for every value in the message, in ascending order of position. */
-export function forEachValue(
-  message: Message,
-  callback: (index: number, value: number) => void,
-): void {
+/** Returns the positions and values of a sparse message or of blocks, and null for other kinds. */
+export function listEntries(message: Message): Entries | null {
+  if (message.kind === 'sparse') return message
+  if (message.kind !== 'blocks') return null
+  const { edges, values } = message
+  const indices = new Uint32Array(values.length)
+  for (let e = 0, k = 0; e < edges.length; e += 2)
+    for (let at = edges[e]; at < edges[e + 1]; at++) indices[k++] = at
+  return { indices, values }
+}
+
+/** Writes a `byte` or `sign` message as a multiple of codes whose groups all have the same header. */
+export function toCodes(message: Extract<Message, { kind: 'byte' | 'sign' }>): {
+  factor: number
+  coded: CodedMessage
+} {
+  const { size, scale } = message
+  if (message.kind === 'byte') {
+    const codes = joinCodes(size, 8, scale, message.codes)
+    return { factor: 1, coded: createCodedMessage(size, 8, codes) }
+  }
+  // In codes, a set bit is a negative value.
+  const coded = createCodedMessage(size, 1, joinCodes(size, 1, -1, message.bits))
+  return { factor: Math.fround(scale), coded }
+}
+
+/** Returns a new array with the complete vector. Nothing of the message may be on a device. */
+export function decodeMessage(message: Message): Float32Array {
+  const values = new Float32Array(message.size)
+  addToArray(values, 1, message)
+  return values
+}
+
+/**
+ * Computes sum = sum + weight * message in float32, so that a CPU's `Vector.addMessage` gives
+ * bitwise the same result, except for low rank.
+ */
+export function addToArray(sum: Float32Array, weight: number, message: Message): void {
+  const factor = Math.fround(weight)
   switch (message.kind) {
     case 'dense':
-      for (let i = 0, { values } = message; i < message.size; i++) callback(i, values[i])
-      break
+      for (let k = 0, { values } = message; k < sum.length; k++)
+        sum[k] += Math.fround(factor * values[k])
+      return
     case 'sparse':
-      for (let k = 0; k < message.indices.length; k++)
-        callback(message.indices[k], message.values[k])
-      break
-    case 'blocks':
-      listBlockPositions(message.edges).forEach((index, k) => {
-        callback(index, message.values[k])
-      })
-      break
+    case 'blocks': {
+      const { indices, values } = listEntries(message) as Entries
+      for (let k = 0; k < indices.length; k++) sum[indices[k]] += Math.fround(factor * values[k])
+      return
+    }
     case 'byte':
-      for (let i = 0; i < message.size; i++)
-        callback(i, Math.fround((message.scale * message.codes[i]) / 127))
-      break
-    case 'sign':
-      for (let i = 0; i < message.size; i++)
-        callback(i, message.bits[i >> 3] & (1 << (i & 7)) ? message.scale : -message.scale)
-      break
-    case 'low-rank':
-      expandFactors(message).forEach((value, i) => {
-        callback(i, value)
-      })
-      break
+    case 'sign': {
+      const term = toCodes(message)
+      addToArray(sum, factor * term.factor, term.coded)
+      return
+    }
+    case 'low-rank': {
+      const [a, b] = [message.left.values, message.right.values]
+      const values = new Float32Array(sum.length)
+      const operands = { out: values, a, b, scale: 1, addend: values, addendFactor: 0 }
+      multiplyArrays(operands, listExpansions(message.shapes))
+      addToArray(sum, weight, { kind: 'dense', size: values.length, values })
+      return
+    }
+    case 'sum': {
+      const values = new Float32Array(sum.length)
+      for (const term of message.terms) addToArray(values, term.weight, term.message)
+      for (let k = 0; k < values.length; k++) values[k] /= message.divisor
+      addToArray(sum, weight, { kind: 'dense', size: values.length, values })
+      return
+    }
+    case 'device':
+      throw new TypeError('expected a message in main memory, got one on a device; read it first')
     default:
       message satisfies never
   }
-}
-
-/** Returns every position inside the blocks with these edges. */
-export function listBlockPositions(edges: Uint32Array): Uint32Array {
-  let count = 0
-  for (let e = 0; e < edges.length; e += 2) count += edges[e + 1] - edges[e]
-  const positions = new Uint32Array(count)
-  let k = 0
-  for (let e = 0; e < edges.length; e += 2)
-    for (let at = edges[e]; at < edges[e + 1]; at++) positions[k++] = at
-  return positions
-}
-
-/** Returns the complete vector. */
-export function decodeMessage(message: Message): Float32Array {
-  if (message.kind === 'low-rank') return expandFactors(message)
-  const values = new Float32Array(message.size)
-  forEachValue(message, (index, value) => {
-    values[index] = value
-  })
-  return values
 }
 
 /**
@@ -151,9 +184,10 @@ export function countScalars(message: Message): number {
       return message.size / 32 + 1
     case 'low-rank':
       return countScalars(message.left) + countScalars(message.right)
-    default:
-      message satisfies never
-      throw new Error('unreachable')
+    case 'device':
+      return message.scalars
+    case 'sum':
+      return message.size
   }
 }
 

@@ -3,7 +3,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { expect, it } from 'vitest'
-import { createPlainVectorSpace } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/device.ts'
 import { compressorSchema, compressors, createCompressor } from '../compression/index.ts'
 import { BatchStream } from '../data/batches.ts'
 import { drawPartition } from '../data/partition.ts'

@@ -1,128 +1,205 @@
-import type { Message, QuantizedBits } from './message.ts'
-
-/**
- * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer,
- * or a part of WebAssembly memory. Weights, gradient, momentum, tracker and residual are each one
- * such vector, so an algorithm is vector algebra and a message is one slice of bytes. Except for
- * reading, all operations work in place, and most return the vector itself.
+/*
+ * Weights, gradient, momentum, tracker and residual are each one flat float32 vector, which stays
+ * where its backend computes. So an algorithm is vector algebra, and names no device:
+ *
+ *     m.scale(beta).add(1, g)
+ *     x.add(-eta, m)
  */
-export interface Vector {
-  readonly size: number
-  /** Present if the vector is on a GPU, where reading it means waiting for all queued work. */
-  readonly gpu?: GpuMath
-  /** v = a v */
-  scale(a: number): this
-  /** v = a v for `count` values from `start` on */
-  scalePart(a: number, start: number, count: number): this
-  /** v = v + a w. Throws when the sizes differ. */
-  add(a: number, w: Vector): this
-  /** v = v + a w^2, value by value, where w is another vector. Throws when the sizes differ. */
-  addSquare(a: number, w: Vector): this
-  /**
-   * v = v + a u / (sqrt(w) + epsilon), value by value, where u and w are other vectors. Throws when
-   * the sizes differ.
-   */
-  addRatio(a: number, u: Vector, w: Vector, epsilon: number): this
-  /**
-   * v = v + a m, where m is the vector that the message stands for. Throws when the sizes differ.
-   */
-  addMessage(a: number, m: Message): this
-  /** v = 0 at the positions in the message. Throws when the sizes differ. */
-  zeroAt(m: Message): this
-  /** v = w */
-  set(w: Vector): this
-  /** Copies `count` values of another vector, from `from` on, to `start`. */
-  setPart(start: number, w: Vector, from: number, count: number): this
+
+import { addMessage } from './add-message.ts'
+import { countDeviceWords } from './codes.ts'
+import type {
+  Device,
+  Entries,
+  Matrix,
+  Product,
+  ProductOperands,
+  QuantizedBits,
+  Reduction,
+  Selection,
+  Span,
+} from './device.ts'
+import type { Formula } from './formula.ts'
+import { type DeviceMessage, listEntries, type Message } from './message.ts'
+
+/** Creates the vectors of one worker, and owns what its compressors keep on the device. */
+export class VectorSpace {
+  private readonly messages: DeviceMessage[] = []
+  private readonly constants: Vector[] = []
+
+  /** @param size the usual length of its vectors */
+  constructor(
+    readonly device: Device,
+    readonly size: number,
+  ) {}
+
+  zeros(size = this.size): Vector {
+    return this.allocate(size).zero()
+  }
+
+  /** Returns a vector with arbitrary values. */
+  allocate(size = this.size): Vector {
+    return new Vector(this, this.device.allocate(size), 0, size)
+  }
+
+  /** Takes over a vector until `dispose`. */
+  keep(vector: Vector): Vector {
+    this.constants.push(vector)
+    return vector
+  }
+
+  keepUntilStepEnds(message: DeviceMessage): void {
+    this.messages.push(message)
+  }
+
+  /** Releases the messages that were made from its vectors. */
+  endStep(): void {
+    for (const message of this.messages.splice(0)) message.release()
+  }
+
+  dispose(): void {
+    this.endStep()
+    for (const vector of this.constants.splice(0)) vector.dispose()
+  }
+}
+
+/** Operations work in place, and return the vector. They throw if sizes differ. */
+export class Vector implements Span {
+  private readonly device: Device
+
+  constructor(
+    readonly space: VectorSpace,
+    readonly storage: unknown,
+    readonly offset: number,
+    readonly size: number,
+  ) {
+    this.device = space.device
+  }
+
+  /** Returns a view of `size` values from `start` on, which needs no `dispose`. */
+  part(start: number, size: number): Vector {
+    if (start < 0 || start + size > this.size)
+      throw new RangeError(`a vector of ${this.size} has no ${size} values from ${start} on`)
+    return new Vector(this.space, this.storage, this.offset + start, size)
+  }
+
   /** v = 0 */
-  zero(): this
-  /**
-   * Resolves with a copy of the values, when the device has computed them. A CPU backend writes the
-   * copy to `into` if that is given, since allocating a long vector takes longer than copying it.
-   */
-  read(into?: Float32Array): Promise<Float32Array>
-  /**
-   * Reads every `stride`-th value from `start` on, wrapping around at the end: v[(start + i stride)
-   * mod size], [count].
-   */
-  sample(start: number, stride: number, count: number): Promise<Float32Array>
-  /**
-   * Resolves with the nonzero entries whose magnitude is at least the threshold, by ascending
-   * position, or with null if there are more than `maxCount`.
-   */
-  findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null>
-  /**
-   * Present if the backend has kernels for the quantizer: resolves with the codes of all values
-   * (base/codes.ts).
-   */
-  codes?(bits: QuantizedBits): Promise<Uint8Array>
-  /**
-   * Present if the backend has a kernel for base/sketch.ts: writes the sketch to another vector,
-   * from `start` on.
-   */
-  sketchInto?(out: Vector, start: number, seed: number): void
-  /** Present if the backend has a kernel for this function of base/low-rank.ts. */
-  multiplyTransposed?(a: Float32Array, b: Float32Array, k: number): Float32Array
-  /** Replaces all values. Throws when the length differs. */
-  write(values: Float32Array): void
-  dispose(): void
-}
+  zero(): this {
+    return this.scale(0)
+  }
 
-/**
- * Operations that a GPU does itself, so that a vector need not be read back. Their results differ
- * from the CPU's by rounding.
- */
-export interface GpuMath {
-  /** v = v min(1, maxNorm / |v|). A vector whose norm is not finite stays as it is. */
-  clip(maxNorm: number): void
-  /** sum = sum + v min(1, maxNorm / |v|), unless the norm is not finite. */
-  addClippedTo(sum: Vector, maxNorm: number): void
-  /** Scales each matrix to a Frobenius norm, unless it is zero. */
-  normalize(matrices: readonly Matrix[], getNorm: (matrix: Matrix) => number): void
+  /** v = a v */
+  scale(a: number): this {
+    this.device.add(this, a)
+    return this
+  }
+
+  /** v = w */
+  set(w: Vector): this {
+    if (w !== this) this.device.add(this, 0, { factor: 1, source: this.requireSameSize(w) })
+    return this
+  }
+
+  /** v = v + a w */
+  add(a: number, w: Vector): this {
+    if (w === this) return this.scale(1 + a)
+    this.device.add(this, 1, { factor: a, source: this.requireSameSize(w) })
+    return this
+  }
+
+  /** v = v + a m, where m is the vector that the message stands for. */
+  addMessage(a: number, message: Message): this {
+    addMessage(this.device, this, 1, a, this.requireSameSize(message))
+    return this
+  }
+
+  /** v = m. Only a sum may contain the vector itself. */
+  setMessage(message: Message): this {
+    addMessage(this.device, this, 0, 1, this.requireSameSize(message))
+    return this
+  }
+
+  /** v = 0 at the positions in the message. */
+  zeroAt(message: Message): this {
+    const entries = listEntries(this.requireSameSize(message))
+    if (entries) this.device.scatter(this, 0, 0, entries)
+    return entries ? this : this.zero()
+  }
+
+  /** v = formula(...inputs), value by value. An input of size 1 counts as a number. */
+  assign(formula: Formula, ...inputs: (Vector | number)[]): this {
+    for (const input of inputs)
+      if (typeof input !== 'number' && input.size !== 1) this.requireSameSize(input)
+    this.device.assign(this, formula, inputs)
+    return this
+  }
+
+  /** Writes a sum or maximum of this vector to one of size 1, and returns that. */
+  reduce(reduction: Reduction, into = this.space.allocate(1)): Vector {
+    this.device.reduce(into, reduction, this)
+    return into
+  }
+
+  /** Writes the count sketch (sketch.ts) of this vector to another one. */
+  sketch(seed: number, into: Vector): void {
+    this.device.sketch(into, this, seed)
+  }
+
+  /** v = scale a b + addendFactor addend for many matrices (`Device.multiply`). */
+  multiply(
+    a: Vector,
+    b: Vector,
+    products: readonly Product[],
+    { scale = 1, addend = this, addendFactor = 0 }: Partial<ProductOperands<Vector>> = {},
+  ): this {
+    this.device.multiply({ out: this, a, b, scale, addend, addendFactor }, products)
+    return this
+  }
+
+  /** Makes the rows of each of these matrices orthonormal. */
+  orthonormalize(matrices: readonly Matrix[]): this {
+    this.device.orthonormalize(this, matrices)
+    return this
+  }
+
+  /** Returns a new vector whose bytes are the codes of this one (`Device.encode`). */
+  encode(bits: QuantizedBits, scale?: Vector): Vector {
+    const codes = this.space.allocate(countDeviceWords(this.size, bits))
+    this.device.encode(codes, this, bits, scale)
+    return codes
+  }
+
+  findLargest(selection: Selection): Promise<Entries | null> {
+    return this.device.findLargest(this, selection)
+  }
+
   /**
-   * Replaces each matrix by a multiple of its orthogonal form (base/orthogonal.ts), and all other
-   * values by zero.
+   * Resolves with a copy of the values. On a GPU, that means waiting for all recorded work.
+   * @param into an array that may be used for the copy, which saves allocating a long one
    */
-  orthogonalize(
-    matrices: readonly Matrix[],
-    getFactor: (matrix: Matrix) => number,
-    iterations: number,
-  ): void
-  /**
-   * Like `Vector.findLargeEntries`. The threshold is the `rank`-th largest magnitude (from 1) of a
-   * sample, or of all entries.
-   */
-  findEntriesByRank(rank: number, maxCount: number, sampling?: Sampling): Promise<Entries | null>
-  /** Computes the message of the compressor `byte` or `sign`. */
-  quantize(kind: 'byte' | 'sign'): Promise<Message>
-  /** Returns a new vector of the same size on the same device. */
-  zerosLike(): Vector
-  readPart(start: number, end: number): Promise<Float32Array>
-}
+  read(into?: Float32Array): Promise<Float32Array> {
+    return this.device.readLater(this, into)()
+  }
 
-/** As in `Vector.sample`. */
-export interface Sampling {
-  start: number
-  stride: number
-  count: number
-}
+  /** Like `read`, but a GPU sends the copy along with its next read-back. */
+  readLater(): () => Promise<Float32Array> {
+    return this.device.readLater(this)
+  }
 
-/** A part of a flat vector that is a matrix, row by row. */
-export interface Matrix {
-  offset: number
-  rows: number
-  columns: number
-}
+  write(values: Float32Array): this {
+    if (values.length !== this.size)
+      throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
+    this.device.write(this, values)
+    return this
+  }
 
-/** Values with their positions. */
-export interface Entries {
-  indices: Uint32Array
-  values: Float32Array
-}
+  dispose(): void {
+    this.device.release(this.storage)
+  }
 
-/** Creates vectors of one size on one backend. */
-export interface VectorSpace {
-  readonly size: number
-  zeros(): Vector
-  /** Present if this backend has float32 kernels for `GpuMath.orthogonalize`. */
-  orthogonalize?(v: Vector, ...options: Parameters<GpuMath['orthogonalize']>): void
+  private requireSameSize<Operand extends { size: number }>(other: Operand): Operand {
+    if (other.size !== this.size)
+      throw new RangeError(`vectors of ${this.size} and ${other.size} do not fit`)
+    return other
+  }
 }

@@ -64,12 +64,9 @@ function createSegmentCompressor(
   return {
     async compress(v, step): Promise<Message> {
       const edges = listBlockEdges(listSegments(step, v.size))
-      const source = v.gpu ?? (await v.read())
-      const readPart = (start: number, end: number) =>
-        'readPart' in source ? source.readPart(start, end) : source.subarray(start, end)
       const parts = await Promise.all(
         Array.from({ length: edges.length / 2 }, (_, b) =>
-          readPart(edges[2 * b], edges[2 * b + 1]),
+          v.part(edges[2 * b], edges[2 * b + 1] - edges[2 * b]).read(),
         ),
       )
       const values = new Float32Array(parts.reduce((count, { length }) => count + length, 0))

@@ -1,7 +1,12 @@
 import { z } from 'zod'
+import { getCodesOffset } from '../base/codes.ts'
+import type { Formula } from '../base/formula.ts'
+import { createDeviceMessage, readCodes } from './device-message.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({})
+
+const SCALE_BYTES = 4
 
 /** Sends every entry as a whole number of 127ths of the largest magnitude: 8 bits instead of 32. */
 export const byte: CompressorDefinition<typeof hyperparameters.shape> = {
@@ -11,17 +16,24 @@ export const byte: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create: () => ({
     async compress(v) {
-      if (v.gpu) return v.gpu.quantize('byte')
-      const values = await v.read()
-      let scale = 0
-      for (const value of values) scale = Math.max(scale, Math.abs(value))
-      const codes = new Int8Array(v.size)
-      if (scale > 0)
-        for (let i = 0; i < v.size; i++) codes[i] = Math.round((values[i] / scale) * 127)
-      return { kind: 'byte', size: v.size, scale, codes }
+      const { size, space } = v
+      const scale = v.reduce('largest magnitude')
+      const codes = v.encode(8, scale)
+      return createDeviceMessage(v, [scale, codes], {
+        bytes: SCALE_BYTES + size,
+        scalars: 1 + size / 4,
+        addTo: (target, factor) => space.device.add(target, 1, { factor, source: codes, bits: 8 }),
+        async read() {
+          const [[largest], coded] = await Promise.all([scale.read(), readCodes(codes, size, 8)])
+          const bytes = new Int8Array(coded.codes.subarray(getCodesOffset(size, 8)))
+          return { kind: 'byte', size, scale: largest, codes: bytes }
+        },
+      })
     },
   }),
 }
+
+const copySign: Formula = (m, magnitude, x) => m.mul(magnitude, m.sub(1, m.mul(2, m.above(0, x))))
 
 /** Sends the sign of every entry, and the mean magnitude once: 1 bit instead of 32. */
 export const sign: CompressorDefinition<typeof hyperparameters.shape> = {
@@ -31,15 +43,22 @@ export const sign: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create: () => ({
     async compress(v) {
-      if (v.gpu) return v.gpu.quantize('sign')
-      const values = await v.read()
-      const bits = new Uint8Array(Math.ceil(v.size / 8))
-      let sum = 0
-      for (let i = 0; i < v.size; i++) {
-        sum += Math.abs(values[i])
-        if (values[i] >= 0) bits[i >> 3] |= 1 << (i & 7)
-      }
-      return { kind: 'sign', size: v.size, scale: Math.fround(sum / v.size), bits }
+      const { size, space } = v
+      const scale = v.reduce('sum of magnitudes')
+      const rounded = space.allocate(size).assign(copySign, scale.scale(1 / size), v)
+      const codes = v.encode(1)
+      return createDeviceMessage(v, [scale, rounded, codes], {
+        bytes: SCALE_BYTES + Math.ceil(size / 8),
+        scalars: 1 + size / 32,
+        addTo: (target, factor) => space.device.add(target, 1, { factor, source: rounded }),
+        async read() {
+          const [[mean], coded] = await Promise.all([scale.read(), readCodes(codes, size, 1)])
+          // In codes, a set bit is a negative value. Unused bits must stay zero.
+          const bits = coded.codes.subarray(getCodesOffset(size, 1)).map((byte) => ~byte)
+          bits[bits.length - 1] &= 0xff >> (8 * bits.length - size)
+          return { kind: 'sign', size, scale: mean, bits }
+        },
+      })
     },
   }),
 }

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { chooseBackend } from '../backends/choose.ts'
 import { openBackend } from '../backends/index.ts'
 import type { Backend } from '../backends/types.ts'
-import { countScalars, decodeMessage, listBlockPositions } from '../base/message.ts'
+import { countScalars, decodeMessage, listEntries, readMessage } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import { createBlockCompressor } from './block.ts'
 import { type CompressorConfig, compressorSchema, compressors, createCompressor } from './index.ts'
@@ -93,7 +93,9 @@ describe.each(configs)('$id', (config) => {
     await fc.assert(
       fc.property(vectors, fc.nat(1000), async (values, step) => {
         const v = vectorOf(values)
-        const message = await createCompressor(config, place(values.length)).compress(v, step)
+        const message = await createCompressor(config, place(values.length))
+          .compress(v, step)
+          .then(readMessage)
         expect(await v.read()).toEqual(values)
         const sent = decodeMessage(message)
         const residual = await v.addMessage(-1, message).read()
@@ -115,7 +117,9 @@ describe.each(configs)('$id', (config) => {
     const values = Float32Array.from({ length: 1000 }, (_, i) => Math.sin(i * i))
     const v = vectorOf(values)
     const [a, b] = [createCompressor(config, place(1000)), createCompressor(config, place(1000))]
-    expect(await a.compress(v, 7)).toEqual(await b.compress(v, 7))
+    expect(await a.compress(v, 7).then(readMessage)).toEqual(
+      await b.compress(v, 7).then(readMessage),
+    )
   })
 
   it('sends a zero vector as zeros', async () => {
@@ -123,7 +127,7 @@ describe.each(configs)('$id', (config) => {
       vectorOf(new Float32Array(50)),
       0,
     )
-    expect(decodeMessage(message)).toEqual(new Float32Array(50))
+    expect(decodeMessage(await readMessage(message))).toEqual(new Float32Array(50))
   })
 })
 
@@ -214,7 +218,7 @@ describe('individual compressors', () => {
     for (let step = 0; step < 40; step++) {
       const message = await compressor.compress(vectorOf(values), step)
       if (message.kind !== 'blocks') throw new Error('expected blocks')
-      const positions = [...listBlockPositions(message.edges)]
+      const positions = [...listEntries(message).indices]
       expect([...message.values]).toEqual(positions)
       const inTensor = (from: number, to: number) => positions.filter((at) => from <= at && at < to)
       expect(
@@ -246,7 +250,7 @@ describe('individual compressors', () => {
     })
     expect([...(await v.read())]).toEqual([1, 0, 3, 0])
     expect(() => v.addMessage(1, { kind: 'dense', size: 3, values: new Float32Array(3) })).toThrow(
-      /4 and a message of 3/,
+      /4 and 3/,
     )
   })
 })

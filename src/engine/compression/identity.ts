@@ -1,5 +1,7 @@
 import { z } from 'zod'
-import type { CompressorDefinition } from './types.ts'
+import type { QuantizedBits } from '../base/device.ts'
+import { copyToMessage, quantizeToMessage } from './device-message.ts'
+import type { Compressor, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({})
 
@@ -9,7 +11,10 @@ export const identity: CompressorDefinition<typeof hyperparameters.shape> = {
   title: 'None',
   source: 'no compression',
   hyperparameters,
-  create: () => ({
-    compress: async (v) => ({ kind: 'dense', size: v.size, values: await v.read() }),
-  }),
+  create: () => ({ compress: async (v) => copyToMessage(v) }),
 }
+
+/** Creates a compressor that quantizes all values. */
+export const createQuantizer = (bits: QuantizedBits): Compressor => ({
+  compress: async (v) => quantizeToMessage(v, bits),
+})

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { chooseBackend } from '../backends/choose.ts'
 import { openBackend } from '../backends/index.ts'
-import { createPlainVectorSpace } from '../backends/plain/vector.ts'
-import { decodeMessage } from '../base/message.ts'
+import { createPlainVectorSpace } from '../backends/plain/device.ts'
+import { decodeMessage, readMessage } from '../base/message.ts'
 import { randomStream } from '../base/random.ts'
 import { euclideanNorm } from '../base/sums.ts'
 import { compressorSchema, createCompressor } from './index.ts'
@@ -35,7 +35,9 @@ describe.each([
       tensorColumns: [1, columns],
       seed: 1,
       worker: 0,
-    }).compress(v, 0)
+    })
+      .compress(v, 0)
+      .then(readMessage)
     const rest = await v.addMessage(-1, message).read()
     v.dispose()
     const decoded = decodeMessage(message)

@@ -9,17 +9,20 @@
  */
 
 import { z } from 'zod'
-import { type FactoredShape, listFactors, multiplyTransposed } from '../base/factors.ts'
+import { addFactors } from '../base/add-message.ts'
+import type { Layout, Product } from '../base/device.ts'
 import {
   countFactorValues,
-  createLowRankMessage,
+  countLowRankBytes,
+  type FactoredShape,
   LEFT_BITS,
+  listExpansions,
   MAX_RANK,
   RIGHT_BITS,
 } from '../base/low-rank.ts'
 import { randomStream } from '../base/random.ts'
-import { euclideanNorm } from '../base/sums.ts'
-import { quantizeValues } from './quantizer.ts'
+import type { Vector } from '../base/vector.ts'
+import { createDeviceMessage, readCodes } from './device-message.ts'
 import type { CompressorDefinition, VectorShape } from './types.ts'
 
 const hyperparameters = z.object({
@@ -39,8 +42,6 @@ const hyperparameters = z.object({
 
 /** On trackers of ResNet20, a third iteration lowers the error by only 3 %. */
 const POWER_ITERATIONS = 2
-/** A row that shrinks below this share when it is made orthogonal is only rounding error. */
-const MIN_REMAINING_NORM = 1e-4
 
 export const lowRank: CompressorDefinition<typeof hyperparameters.shape> = {
   id: 'low-rank',
@@ -50,28 +51,36 @@ export const lowRank: CompressorDefinition<typeof hyperparameters.shape> = {
   create(settings, context) {
     const shapes = listFactoredShapes(settings, context)
     const counts = countFactorValues(shapes)
-    const random = randomStream(context.seed, 'low-rank')
-    const start = new Float32Array(Math.max(...shapes.map(({ rank, rows }) => rank * rows))).map(
-      () => random.uniform() - 0.5,
-    )
+    const expansions = listExpansions(shapes)
+    const { rightProducts, rightFactors, leftProducts } = planPowerIteration(expansions)
+    /** Every tensor's left factor begins with the same random values. */
+    let start: Vector | undefined
     return {
       async compress(v) {
-        const values = await v.read()
-        const multiply = v.multiplyTransposed?.bind(v) ?? multiplyTransposed
-        const [lefts, rights] = [new Float32Array(counts.left), new Float32Array(counts.right)]
-        for (const tensor of listFactors(shapes, lefts, rights)) {
-          const { offset, rows, columns, rank, left, right } = tensor
-          const matrix = values.subarray(offset, offset + rows * columns)
-          const transposedMatrix = transpose(matrix, rows)
-          left.set(start.subarray(0, left.length))
-          for (let iteration = 0; iteration < POWER_ITERATIONS; iteration++) {
-            right.set(multiply(transpose(left, rank), matrix, rows))
-            orthonormalizeRows(right, columns)
-            left.set(multiply(transpose(right, rank), transposedMatrix, columns))
-          }
+        const { space, size } = v
+        start ??= space.keep(space.allocate(counts.left).write(drawStart(shapes, context.seed)))
+        const [left, right] = [space.allocate(counts.left), space.allocate(counts.right)]
+        for (let iteration = 0; iteration < POWER_ITERATIONS; iteration++) {
+          right.multiply(iteration === 0 ? start : left, v, rightProducts)
+          left.multiply(right.orthonormalize(rightFactors), v, leftProducts)
         }
-        const leftCodes = quantizeValues(lefts, LEFT_BITS)
-        return createLowRankMessage(shapes, leftCodes, quantizeValues(rights, RIGHT_BITS))
+        const leftCodes = { size: left.size, codes: left.encode(LEFT_BITS) }
+        const rightCodes = { size: right.size, codes: right.encode(RIGHT_BITS) }
+        left.dispose()
+        right.dispose()
+        return createDeviceMessage(v, [leftCodes.codes, rightCodes.codes], {
+          bytes: countLowRankBytes(shapes),
+          scalars: (left.size * LEFT_BITS + right.size * RIGHT_BITS) / 32,
+          addTo: (target, factor) =>
+            addFactors(space.device, target, factor, leftCodes, rightCodes, expansions),
+          async read() {
+            const factors = await Promise.all([
+              readCodes(leftCodes.codes, left.size, LEFT_BITS),
+              readCodes(rightCodes.codes, right.size, RIGHT_BITS),
+            ])
+            return { kind: 'low-rank', size, shapes, left: factors[0], right: factors[1] }
+          },
+        })
       },
     }
   },
@@ -88,27 +97,36 @@ export const listFactoredShapes = (
     return { rows, columns, rank: Math.min(rank, rows, columns) }
   })
 
-function transpose(matrix: Float32Array, rows: number): Float32Array {
-  const columns = matrix.length / rows
-  const transposed = new Float32Array(matrix.length)
-  for (let row = 0; row < rows; row++)
-    for (let column = 0; column < columns; column++)
-      transposed[column * rows + row] = matrix[row * columns + column]
-  return transposed
+/** For each tensor M = L' R, an iteration computes R = L M, orthonormalizes R, and computes L = R M'. */
+function planPowerIteration(expansions: readonly Product[]) {
+  const transpose = ({ offset, isTransposed }: Layout) => ({ offset, isTransposed: !isTransposed })
+  return {
+    rightProducts: expansions.map(
+      ({ rows, columns, depth: rank, out: tensor, a: left, b: right }): Product => ({
+        ...{ rows: rank, columns, depth: rows },
+        ...{ out: right, a: transpose(left), b: tensor },
+      }),
+    ),
+    rightFactors: expansions.map(({ columns, depth: rank, b: right }) => ({
+      offset: right.offset,
+      rows: rank,
+      columns,
+    })),
+    leftProducts: expansions.map(
+      ({ rows, columns, depth: rank, out: tensor, a: left, b: right }): Product => ({
+        ...{ rows: rank, columns: rows, depth: columns },
+        ...{ out: transpose(left), a: right, b: transpose(tensor) },
+      }),
+    ),
+  }
 }
 
-/** The Gram-Schmidt process. A row that depends on those before it becomes zero. */
-function orthonormalizeRows(matrix: Float32Array, columns: number): void {
-  for (let start = 0; start < matrix.length; start += columns) {
-    const row = matrix.subarray(start, start + columns)
-    const normBefore = euclideanNorm(row)
-    for (let other = 0; other < start; other += columns) {
-      let overlap = 0
-      for (let k = 0; k < columns; k++) overlap += row[k] * matrix[other + k]
-      for (let k = 0; k < columns; k++) row[k] -= overlap * matrix[other + k]
-    }
-    const norm = euclideanNorm(row)
-    const factor = norm > MIN_REMAINING_NORM * normBefore ? 1 / norm : 0
-    for (let k = 0; k < columns; k++) row[k] *= factor
+function drawStart(shapes: readonly FactoredShape[], seed: number): Float32Array {
+  const start = new Float32Array(countFactorValues(shapes).left)
+  let offset = 0
+  for (const { rank, rows } of shapes) {
+    const random = randomStream(seed, 'low-rank')
+    for (let k = 0; k < rank * rows; k++) start[offset++] = random.uniform() - 0.5
   }
+  return start
 }

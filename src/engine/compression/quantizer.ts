@@ -4,19 +4,19 @@
  * because layers differ widely in magnitude. The norm of a group's error never exceeds that of the
  * group, which error feedback relies on.
  *
- * For whole vectors, the SIMD backends have bitwise equal kernels, and WebGPU has some that round
- * in float32.
+ * Whole vectors are quantized by their device. The SIMD backends have bitwise equal kernels, and
+ * WebGPU has one that rounds in float32.
  */
 
 import {
   CODE_GROUP_SIZE,
   countHeaderBytes,
   countValueBytes,
-  createCodedMessage,
   getCodesOffset,
   largestCode,
 } from '../base/codes.ts'
-import type { Message, QuantizedBits } from '../base/message.ts'
+import type { QuantizedBits } from '../base/device.ts'
+import type { Message } from '../base/message.ts'
 import type { Compressor } from './types.ts'
 
 export const valueBitCounts = [32, 16, 8, 4, 2, 1] as const
@@ -34,14 +34,6 @@ export const withQuantizer = (selector: Compressor, bits: ValueBits): Compressor
     ? selector
     : { compress: async (v, step) => quantizeMessage(await selector.compress(v, step), bits) }
 
-/** Creates a compressor that quantizes all values, with the backend's kernel if it has one. */
-export const createQuantizer = (bits: QuantizedBits): Compressor => ({
-  compress: async (v) =>
-    v.codes
-      ? createCodedMessage(v.size, bits, await v.codes(bits))
-      : quantizeMessage({ kind: 'dense', size: v.size, values: await v.read() }, bits),
-})
-
 function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
   if (!('values' in selected)) return selected
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
@@ -49,8 +41,15 @@ function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
   return { ...message, values, bits, codes: quantizeValues(values, bits) }
 }
 
-/** Rounds the values in place, and returns their codes. */
-export function quantizeValues(values: Float32Array, bits: QuantizedBits): Uint8Array {
+/**
+ * Rounds the values in place, and returns their codes.
+ * @param commonScale as in `Device.encode`
+ */
+export function quantizeValues(
+  values: Float32Array,
+  bits: QuantizedBits,
+  commonScale = 0,
+): Uint8Array {
   const codes = new Uint8Array(countValueBytes(values.length, bits))
   const [headers, codeBytes] = [
     new DataView(codes.buffer),
@@ -62,9 +61,10 @@ export function quantizeValues(values: Float32Array, bits: QuantizedBits): Uint8
     first += CODE_GROUP_SIZE, headerOffset += countHeaderBytes(bits)
   ) {
     const end = Math.min(first + CODE_GROUP_SIZE, values.length)
-    if (bits > 2)
-      headers.setFloat32(headerOffset, roundUniformly(values, first, end, bits, codeBytes), true)
-    else {
+    if (bits > 2) {
+      const scale = roundUniformly(values, first, end, bits, codeBytes, commonScale)
+      headers.setFloat32(headerOffset, scale, true)
+    } else {
       roundToLevels(values, first, end, bits, codeBytes)
       for (let level = 0; level < bits; level++)
         headers.setUint16(headerOffset + 2 * level, levelBits[level] >>> 16, true)
@@ -96,9 +96,10 @@ function roundUniformly(
   end: number,
   bits: number,
   codes: Uint8Array,
+  minScale: number,
 ): number {
   const maxCode = largestCode(bits)
-  let scale = 0
+  let scale = minScale
   for (let k = first; k < end; k++) scale = Math.max(scale, Math.abs(values[k]))
   for (let k = first; k < end && scale !== 0; k++) {
     const code = Math.round((values[k] / scale) * maxCode)

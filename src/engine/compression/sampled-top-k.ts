@@ -1,12 +1,6 @@
 import { z } from 'zod'
 import { randomStream } from '../base/random.ts'
-import {
-  countKeptEntries,
-  kthMagnitude,
-  ratio,
-  requestGpuCandidates,
-  selectTopK,
-} from './select.ts'
+import { countKeptEntries, ratio, selectTopK } from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -50,18 +44,10 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
         // The sample is spread evenly over the vector, and so over the layers, from a random start.
         const stride = Math.floor(size / sampleSize)
         const start = randomStream(seed, 'sample', worker, step).integer(size)
-        // On a GPU, the candidates for exact top-k are requested at the same time, because
-        // requesting them afterwards would mean waiting twice.
-        const candidates = requestGpuCandidates(v, k)
-        const largeEntries = v.gpu
-          ? v.gpu.findEntriesByRank(thresholdRank, maxCount, { start, stride, count: sampleSize })
-          : v.findLargeEntries(
-              kthMagnitude(await v.sample(start, stride, sampleSize), thresholdRank),
-              maxCount,
-            )
+        const sample = { start, stride, count: sampleSize }
         // `entries` is null if more than `maxCount` reach the threshold.
-        const [entries] = await Promise.all([largeEntries, candidates])
-        return { kind: 'sparse', size, ...(entries ?? (await selectTopK(v, k, candidates))) }
+        const entries = await v.findLargest({ ...sample, rank: thresholdRank, maxCount })
+        return { kind: 'sparse', size, ...(entries ?? (await selectTopK(v, k))) }
       },
     }
   },

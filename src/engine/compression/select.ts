@@ -3,7 +3,8 @@
  */
 
 import { z } from 'zod'
-import type { Entries, Vector } from '../base/vector.ts'
+import type { Entries, Selection } from '../base/device.ts'
+import type { Vector } from '../base/vector.ts'
 
 export const ratio = z
   .number()
@@ -95,7 +96,7 @@ function findCandidatesByHistogram(values: Float32Array, k: number): Uint32Array
 }
 
 /** Returns the k-th largest magnitude (k from 1). */
-export function kthMagnitude(values: Float32Array, k: number): number {
+function kthMagnitude(values: Float32Array, k: number): number {
   const magnitudes = new Float32Array(values.length)
   for (let i = 0; i < values.length; i++) magnitudes[i] = Math.abs(values[i])
   return kthLargest(magnitudes, k)
@@ -122,26 +123,31 @@ export function largestEntries(values: Float32Array, k: number): Entries {
   return { indices, values: gatherValues(values, indices) }
 }
 
-/** A GPU returns up to this many entries more than k, to include ties with the k-th. */
+/** Returns the threshold of `Device.findLargest` for values in main memory. */
+export function findThreshold(values: Float32Array, { rank, start, stride, count }: Selection) {
+  let sample = values
+  if (count < values.length) {
+    sample = new Float32Array(count)
+    for (let i = 0; i < count; i++) sample[i] = values[(start + i * stride) % values.length]
+  }
+  const candidates = findCandidatesByHistogram(sample, rank)
+  return kthMagnitude(candidates ? gatherValues(sample, candidates) : sample, rank)
+}
+
+/** A device returns up to this many entries more than k, to include ties with the k-th. */
 const MAX_TIES = 256
 
-/** Asks a GPU for the entries among which the k largest are. */
-export const requestGpuCandidates = (v: Vector, k: number) =>
-  v.gpu?.findEntriesByRank(k, k + MAX_TIES)
-
 /**
- * Returns the k largest entries of a backend's vector. A vector on a GPU is read as a whole only if
- * it has more than MAX_TIES ties, or fewer than k entries that are not zero.
+ * Returns the k largest entries of a vector. It is read as a whole only if it has more than
+ * MAX_TIES ties, or fewer than k entries that are not zero.
  */
-export async function selectTopK(
-  v: Vector,
-  k: number,
-  candidates = requestGpuCandidates(v, k),
-): Promise<Entries> {
-  const gpuEntries = await candidates
-  if (!gpuEntries || gpuEntries.values.length < k) return largestEntries(await v.read(), k)
-  const { indices, values } = largestEntries(gpuEntries.values, k)
-  return { indices: indices.map((candidateIndex) => gpuEntries.indices[candidateIndex]), values }
+export async function selectTopK(v: Vector, k: number): Promise<Entries> {
+  const wholeVector = { start: 0, stride: 1, count: v.size }
+  const candidates = await v.findLargest({ ...wholeVector, rank: k, maxCount: k + MAX_TIES })
+  if (!candidates || candidates.values.length < k) return largestEntries(await v.read(), k)
+  if (candidates.values.length === k) return candidates
+  const { indices, values } = largestEntries(candidates.values, k)
+  return { indices: indices.map((candidateIndex) => candidates.indices[candidateIndex]), values }
 }
 
 /** Returns the values at these positions. */

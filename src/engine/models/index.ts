@@ -2,7 +2,7 @@
  * The list of all models, and the function that builds one by its name.
  */
 
-import type { Matrix } from '../base/orthogonal.ts'
+import type { Matrix } from '../base/device.ts'
 import { buildBenchmarkModel } from './benchmarks.ts'
 import { cnn } from './cnn.ts'
 import { dinov2 } from './dinov2.ts'

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { Formula } from '../base/formula.ts'
 import { line } from '../rules/notation.ts'
 import { coefficientField, positiveFractionField } from './hyperparameters.ts'
 import { momentumField } from './sgd.ts'
@@ -22,6 +23,13 @@ export const adamFields = {
  */
 const MIN_EPSILON = 1e-30
 
+/** keep v + factor g^2 */
+export const addSquare: Formula = (m, v, g, keep, factor) =>
+  m.add(m.mul(keep, v), m.mul(factor, m.mul(g, g)))
+/** x + factor u / (sqrt(v) + epsilon) */
+export const addRatio: Formula = (m, x, factor, u, v, epsilon) =>
+  m.add(x, m.mul(factor, m.div(u, m.add(m.sqrt(v), epsilon))))
+
 export const adamSchema = z.strictObject({ id: z.literal('adam'), ...adamFields })
 export const adamwSchema = z.strictObject({ id: z.literal('adamw'), ...adamFields })
 
@@ -43,10 +51,12 @@ export const adam: OptimizerDefinition<typeof adamSchema> = {
       betaPowers.value = [betaPowers.value[0] * beta1, betaPowers.value[1] * beta2]
       const [firstCorrection, secondCorrection] = betaPowers.value.map((power) => 1 - power)
       m.scale(beta1).add(1 - beta1, g)
-      v.scale(beta2).addSquare(1 - beta2, g)
+      v.assign(addSquare, v, g, beta2, 1 - beta2)
       // Both bias corrections are moved into the scalar factors, so that the vectors need no extra
       // pass.
-      x.addRatio(
+      x.assign(
+        addRatio,
+        x,
         (-eta * Math.sqrt(secondCorrection)) / firstCorrection,
         m,
         v,

@@ -87,7 +87,7 @@ export function createLocalStep(
   // Constant tensors have a zero gradient, which is enough for SGD. Other optimizers could still
   // change them, so they are restored after each step.
   const modelBefore = constants.length > 0 && optimizer.id !== 'sgd' ? memory.scratch() : null
-  const takeStep = async (
+  const takeStep = (
     x: Vector,
     g: Vector,
     { learningRate, isIdle }: { learningRate: number; isIdle?: boolean },
@@ -95,9 +95,10 @@ export function createLocalStep(
     // An idle worker gets a zero gradient, which must not enter the optimizer's moving averages.
     if (isIdle) return
     modelBefore?.set(x)
-    await step(x, g, learningRate)
+    step(x, g, learningRate)
     if (modelBefore)
-      for (const { offset, size } of constants) x.setPart(offset, modelBefore, offset, size)
+      for (const { offset, size } of constants)
+        x.part(offset, size).set(modelBefore.part(offset, size))
   }
   return Object.assign(takeStep, { restart })
 }

@@ -4,11 +4,11 @@
  */
 
 import { z } from 'zod'
-import { orthogonalize } from '../base/orthogonal.ts'
-import { euclideanNorm } from '../base/sums.ts'
-import type { Matrix, Vector } from '../base/vector.ts'
+import type { Matrix } from '../base/device.ts'
+import type { Vector } from '../base/vector.ts'
 import { line } from '../rules/notation.ts'
 import { adam, adamFields, adamw } from './adam.ts'
+import { createOrthogonalStep, normalize } from './orthogonal.ts'
 import { createMomentumSgd, momentum, momentumField } from './sgd.ts'
 import type { Optimizer, OptimizerDefinition, OptimizerParts } from './types.ts'
 
@@ -48,47 +48,32 @@ interface MuonForm {
    * would make it as large as the gradient of the loss.
    */
   decayInGradient?: number
-  getStepScale(matrix: Matrix, eta: number): number
-  /** Moves the matrices of x along their orthogonal steps. */
-  moveMatrices(x: Vector, steps: Vector, eta: number): unknown
+  /** The length of a matrix's orthogonal step, for a learning rate of 1. */
+  getStepScale(matrix: Matrix): number
+  /** Changes the matrices of x before their step. */
+  prepareMatrices?(x: Vector): void
 }
 
 function createMuon(
   beta: number,
   { memory, matrices }: OptimizerParts,
-  { otherWeightsOptimizer, iterations, decayInGradient, getStepScale, moveMatrices }: MuonForm,
+  { otherWeightsOptimizer, iterations, decayInGradient, getStepScale, prepareMatrices }: MuonForm,
 ): Optimizer {
   const matrixMomentum = memory.vector('momentum of matrices')
   const direction = memory.scratch()
+  const takeOrthogonalStep = createOrthogonalStep(memory.space, matrices, iterations, getStepScale)
   return {
-    async step(x, g, eta) {
+    step(x, g, eta) {
       direction.set(g)
       if (decayInGradient) direction.add(-decayInGradient, x)
-      direction.add(beta, matrixMomentum.scale(beta).add(1, direction))
-      if (direction.gpu)
-        direction.gpu.orthogonalize(matrices, (matrix) => getStepScale(matrix, eta), iterations)
-      else if (memory.space.orthogonalize)
-        memory.space.orthogonalize(
-          direction,
-          matrices,
-          (matrix) => getStepScale(matrix, eta),
-          iterations,
-        )
-      else {
-        const values = await direction.read()
-        const steps = new Float32Array(values.length)
-        for (const matrix of matrices) {
-          const { offset, rows, columns } = matrix
-          steps.set(values.subarray(offset, offset + rows * columns), offset)
-          orthogonalize(steps, matrix, getStepScale(matrix, eta), { iterations })
-        }
-        direction.write(steps)
-      }
+      matrixMomentum.scale(beta).add(1, direction)
+      direction.add(beta, matrixMomentum)
       // The matrices get a zero gradient, so that the other optimizer only applies its weight decay
       // to them.
-      for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
-      await otherWeightsOptimizer.step(x, g, eta)
-      await moveMatrices(x, direction, eta)
+      for (const { offset, rows, columns } of matrices) g.part(offset, rows * columns).zero()
+      otherWeightsOptimizer.step(x, g, eta)
+      prepareMatrices?.(x)
+      takeOrthogonalStep(x, -eta, direction)
     },
     restart() {
       matrixMomentum.zero()
@@ -116,7 +101,6 @@ export const muon: OptimizerDefinition<typeof muonSchema> = {
       otherWeightsOptimizer: adamw.create(config, parts),
       iterations: 5,
       getStepScale: ({ rows, columns }) => 0.2 * Math.sqrt(Math.max(rows, columns)),
-      moveMatrices: (x, steps, eta) => x.add(-eta, steps),
     }),
 }
 
@@ -138,19 +122,7 @@ export const muonSgd: OptimizerDefinition<typeof muonSgdSchema> = {
       otherWeightsOptimizer: createMomentumSgd({ beta: beta1, nesterov: true }, parts.memory),
       iterations: 3,
       decayInGradient: parts.weightDecay,
-      getStepScale: (_, eta) => eta * matrixRate,
-      async moveMatrices(x, direction) {
-        if (x.gpu) {
-          x.gpu.normalize(parts.matrices, ({ columns }) => Math.sqrt(columns))
-          return x.add(-1, direction)
-        }
-        const [steps, weights] = [await direction.read(), await x.read()]
-        for (const { offset, rows, columns } of parts.matrices) {
-          const end = offset + rows * columns
-          const factor = Math.sqrt(columns) / (euclideanNorm(weights.subarray(offset, end)) || 1)
-          for (let k = offset; k < end; k++) weights[k] = factor * weights[k] - steps[k]
-        }
-        return x.write(weights)
-      },
+      getStepScale: () => matrixRate,
+      prepareMatrices: (x) => normalize(x, parts.matrices, ({ columns }) => Math.sqrt(columns)),
     }),
 }

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { createPlainVectorSpace } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/device.ts'
+import type { Matrix } from '../base/device.ts'
 import { Memory, type SavedMemory } from '../base/memory.ts'
-import { type Matrix, orthogonalize } from '../base/orthogonal.ts'
 import { randomStream } from '../base/random.ts'
 import { createLocalStep, type OptimizerConfig, optimizerSchema } from './index.ts'
+import { orthogonalize } from './orthogonal.fixture.ts'
 
 const start = [1, -2, 0.5]
 const gradients = [

@@ -1,8 +1,9 @@
 /* What an optimizer gets, and what it must provide. */
 
 import type { z } from 'zod'
+import type { Matrix } from '../base/device.ts'
 import type { Memory } from '../base/memory.ts'
-import type { Matrix, Vector } from '../base/vector.ts'
+import type { Vector } from '../base/vector.ts'
 import type { Equation } from '../rules/typeset.ts'
 
 /**
@@ -13,7 +14,7 @@ export type OptimizerFamily = 'sgd' | 'momentum' | 'adam' | 'adamw' | 'muon' | '
 
 export interface Optimizer {
   /** Moves x along the gradient g, which it may overwrite. */
-  step(x: Vector, g: Vector, eta: number): void | Promise<void>
+  step(x: Vector, g: Vector, eta: number): void
   /** Forgets all earlier gradients. */
   restart(): void
 }

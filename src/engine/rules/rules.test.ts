@@ -8,7 +8,7 @@ import {
 } from '../../library/index.ts'
 import { createRuleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
 import type { RosterChangeContext } from '../algorithms/types.ts'
-import { createPlainVectorSpace } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/device.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
 import { compileRule } from './compile.ts'

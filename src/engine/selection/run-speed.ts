@@ -105,9 +105,9 @@ async function measureUpdateSeconds(
   })
   return measureFastestSeconds(async () => {
     gradient.write(getSharedInitialParameters(model, loopSettings.seed))
-    await takeStep(x, gradient, config)
+    takeStep(x, gradient, config)
     // Reading a value waits until the GPU has finished.
-    await x.gpu?.readPart(0, 1)
+    await x.part(0, 1).read()
   }).finally(() => memory.dispose())
 }
 

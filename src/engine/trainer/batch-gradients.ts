@@ -84,7 +84,7 @@ export class BatchGradients {
     this.losses.onNewGradient()
     // If the workers share the noise, only the sum of their gradients is private. Clipping is
     // nonlinear and would break that guarantee, so it is switched off.
-    await applyClippingAndDecay(
+    applyClippingAndDecay(
       gradient,
       parameters,
       runner.model,

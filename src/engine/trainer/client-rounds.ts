@@ -11,7 +11,7 @@
  */
 
 import type { ExchangedVectors, StepContext } from '../algorithms/types.ts'
-import { countScalars, type VectorKind } from '../base/message.ts'
+import { countScalars, listEntries, readMessage, type VectorKind } from '../base/message.ts'
 import { createNormalSampler } from '../base/random.ts'
 import { computeMean, squaredDistance } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
@@ -313,7 +313,7 @@ export class ClientRounds {
       },
       gradient: async () => this.parts.device.gradient.zero(),
       average: (vectors, algorithmScalars) =>
-        rounds.runOnVectors(roundIndex, modelState.attachTo(vectors), (arrays) =>
+        rounds.runOnArrays(roundIndex, modelState.attachTo(vectors), (arrays) =>
           averageWithScalars(arrays, algorithmScalars, replaceByClientMeans),
         ),
     })
@@ -342,12 +342,14 @@ export class ClientRounds {
       roundIndex,
     )
     x.set(globalModel).addMessage(1, message)
+    const sent = await readMessage(message)
+    // A round has many clients, whose messages would otherwise pile up.
+    x.space.endStep()
     // A quantized message also carries scales: what remains of its bytes without the values' bits.
+    const valueCount = sent.kind === 'dense' ? sent.size : (listEntries(sent)?.values.length ?? 0)
     const scaleFloats =
-      'values' in message && message.codes
-        ? message.codes.length / 4 - (message.values.length * valueBits) / 32
-        : 0
-    return Math.floor(x.size - countScalars(message) - scaleFloats)
+      'values' in sent && sent.codes ? sent.codes.length / 4 - (valueCount * valueBits) / 32 : 0
+    return Math.floor(x.size - countScalars(sent) - scaleFloats)
   }
 
   /**

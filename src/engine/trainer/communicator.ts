@@ -9,7 +9,7 @@
  */
 
 import type { CountedSum, ExchangedVectors } from '../algorithms/types.ts'
-import type { AveragingOptions, Message, VectorKind } from '../base/message.ts'
+import type { AveragingOptions, Message, VectorKind, WireMessage } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { PayloadByKind } from './events.ts'
 
@@ -19,6 +19,12 @@ export interface RoundArray {
   values: Float32Array
   /** Sends an array of the kind `evaluation` as float16. By default, that kind is sent exactly. */
   isApproximate?: boolean
+}
+
+/** A message with the kind of its vector, under which its bytes are counted. */
+export interface RoundMessage {
+  kind: VectorKind
+  message: Message
 }
 
 /**
@@ -71,19 +77,21 @@ export interface Communicator {
   readonly size: number
   /** false from a change of roster until this worker has settled in it */
   readonly settled: boolean
+  /** Whether all workers compute on one device, so that messages can stay there. */
+  readonly sharesDevice: boolean
   /**
-   * Replaces v_i by sum_j W_ij v_j, summed in rank order. Rejects with RosterChanged if the roster
-   * changes meanwhile.
+   * Returns sum_j W_ij v_j for each dense message, summed in rank order. Rejects with RosterChanged
+   * if the roster changes meanwhile, and so do all other rounds.
    */
-  mix(arrays: RoundArray[]): Promise<void>
+  mixVectors(parts: readonly RoundMessage[]): Promise<Message[]>
   /**
-   * Does `mix` in two halves: sends, then resolves with a function that waits for the others and
-   * mixes. No other method may be called in between. Both halves reject like mix.
+   * Mixes arrays in two halves: sends, then resolves with a function that waits for the others and
+   * mixes. No other method may be called in between.
    */
   beginMix(arrays: RoundArray[]): Promise<() => Promise<void>>
   /**
    * Replaces v_i by the mean over all workers, or over those with the given ranks (the same list on
-   * all workers), summed in rank order. Rejects like mix.
+   * all workers), summed in rank order.
    * With `isPublic`, all workers know these arrays anyway, so secure aggregation allows fewer than
    * three ranks.
    */
@@ -92,16 +100,18 @@ export interface Communicator {
     ranks?: readonly number[],
     options?: { isPublic?: boolean },
   ): Promise<void>
+  /** Like `average`, but returns the means of dense messages. */
+  averageVectors(parts: readonly RoundMessage[], ranks?: readonly number[]): Promise<Message[]>
   /**
    * Adds up the arrays of all workers, and returns the sums as floats. The result does not depend
-   * on the order of the workers. Rejects like mix.
+   * on the order of the workers.
    */
   sumFixedPoint(parts: readonly FixedPointArray[]): Promise<Float32Array[]>
   /**
    * Returns the mean of the messages of all workers, or of the ranks in `options.of`. It is summed
    * in rank order, so it is bitwise equal on every worker. Sparse messages give a sparse one at the
    * union of their positions. Blocks, which all have the same start and length, give a block. All
-   * others give a dense message. Rejects like mix.
+   * others give a sum.
    */
   averageMessage(
     kind: VectorKind,
@@ -110,8 +120,8 @@ export interface Communicator {
   ): Promise<Message>
   /**
    * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are
-   * sparse, a block if all are the same block, and otherwise dense. All of them travel in one
-   * round. Rejects like mix.
+   * sparse, a block if all are the same block, and otherwise a sum. All of them travel in one
+   * round.
    */
   mixMessages(
     kinds: VectorKind | readonly VectorKind[],
@@ -119,7 +129,7 @@ export interface Communicator {
   ): Promise<Message[]>
   /**
    * Sends each neighbor (W_ji != 0) the arrays meant for it, and resolves with what each
-   * in-neighbor (W_ij != 0) sent, by rank. Rejects like mix.
+   * in-neighbor (W_ij != 0) sent, by rank.
    */
   tradeWithNeighbors(arrays: ReadonlyMap<number, RoundArray[]>): Promise<Map<number, RoundArray[]>>
   /**
@@ -127,8 +137,10 @@ export interface Communicator {
    */
   tradeMessages(
     kind: VectorKind,
-    messages: ReadonlyMap<number, readonly Message[]>,
-  ): Promise<Map<number, Message[]>>
+    messages: ReadonlyMap<number, readonly WireMessage[]>,
+  ): Promise<Map<number, WireMessage[]>>
+  /** Releases the messages that other workers have handed over on the device. */
+  endStep(): void
   /** Ranks that this worker sends to in the next round, ascending, without its own. */
   neighbors(): number[]
   /** The weights W_ij of the next round, for every rank j != i where they are not 0. */
@@ -143,26 +155,6 @@ export interface Communicator {
   roundTimes(): RoundTimes
   /** The payload part of sentBytes, by the kind of vector. */
   sentBytesByKind(): PayloadByKind
-}
-
-export interface VectorShape {
-  kind: VectorKind
-  size: number
-}
-
-/**
- * Rounds in which workers wait for each other and count bytes as usual, but send no values (see
- * shared-device.ts). They reject like `mix`.
- */
-export interface DryRounds extends Pick<Communicator, 'rank' | 'size'> {
-  /** number of the next round within the roster */
-  readonly round: number
-  /**
-   * Resolves with the terms of sum_j W_ij v_j. In place of a neighbor whose message is lost, it
-   * names this worker.
-   */
-  dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]>
-  dryAverage(shapes: readonly VectorShape[], ranks?: readonly number[]): Promise<void>
 }
 
 /** The roster changed during a round, whose arrays are untouched. Call settle, then continue. */
@@ -241,25 +233,4 @@ export async function tradeModelSums(
       { sum: sum.values, count: count.values[0] },
     ]),
   )
-}
-
-/**
- * Replaces the arrays by their weighted mean over all workers, or over these ranks. The weights are
- * sent too, because those of workers that have left must not count.
- */
-export async function averageWeighted(
-  communicator: Communicator,
-  arrays: RoundArray[],
-  weight?: number,
-  ranks?: readonly number[],
-): Promise<void> {
-  if (weight === undefined) return communicator.average(arrays, ranks)
-  // Arrays of the kind `state` are never rounded to float16.
-  const weightArray: RoundArray = { kind: 'state', values: Float32Array.of(weight) }
-  const scale = (factor: number) =>
-    arrays.forEach(({ values }) => values.forEach((value, k) => (values[k] = factor * value)))
-  scale(weight)
-  await communicator.average([...arrays, weightArray], ranks)
-  /** `weightArray` now holds the mean weight. */
-  scale(1 / weightArray.values[0])
 }

@@ -177,10 +177,9 @@ export class DeviceLoader {
     })
     const { backend } = this
     // Sketches are small random projections of the worker's vectors, for the dashboard.
-    const sketcher =
-      algorithm.model.sketchInto && !findReasonAgainstSketches(config)
-        ? new Sketcher(this.options, algorithm, backend, memory)
-        : undefined
+    const sketcher = !findReasonAgainstSketches(config)
+      ? new Sketcher(this.options, algorithm, backend, memory)
+      : undefined
     return {
       selfTest,
       device: {

@@ -1,9 +1,11 @@
 import { sliceBatch } from '../backends/parts.ts'
 import { countExamples } from '../backends/plans.ts'
 import type { ModelRunner } from '../backends/types.ts'
+import type { Formula } from '../base/formula.ts'
 import { createNormalSampler, type RandomSource } from '../base/random.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Batch } from '../data/stored-images.ts'
+import { clipped } from './gradient.ts'
 
 /*
  * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is
@@ -33,35 +35,31 @@ export async function computeNoisyGradient(
   },
 ): Promise<void> {
   const count = countExamples(runner.model, batch)
-  const clippedSum = new Float32Array(output.size)
-  const sumOnGpu = output.gpu?.zerosLike()
-  for (let example = 0; example < count; example++) {
-    await runner.gradient(
-      parameters,
-      sliceBatch(runner.model, batch, { first: example, count: 1 }),
-      output,
-    )
-    // One gradient is computed even if only noise is wanted, because the trainer reads a loss after
-    // every step.
-    if (isNoiseOnly) break
-    if (sumOnGpu) {
-      output.gpu?.addClippedTo(sumOnGpu, clip)
-      continue
+  const { space, size } = output
+  const [clippedSum, norm] = [space.zeros(size), space.allocate(1)]
+  try {
+    for (let example = 0; example < count; example++) {
+      await runner.gradient(
+        parameters,
+        sliceBatch(runner.model, batch, { first: example, count: 1 }),
+        output,
+      )
+      // One gradient is computed even if only noise is wanted, because the trainer reads a loss
+      // after every step.
+      if (isNoiseOnly) break
+      output.reduce('norm', norm)
+      clippedSum.assign(addClipped, clippedSum, output, norm, clip)
     }
-    const gradient = await output.read()
-    let squaredNorm = 0
-    // An ordinary loop, because Float32Array.reduce takes ten times as long, more than the gradient
-    // itself.
-    for (let k = 0; k < gradient.length; k++) squaredNorm += gradient[k] * gradient[k]
-    const norm = Math.sqrt(squaredNorm)
-    // A gradient without a finite length would drown the noise, so it is left out.
-    const factor = Number.isFinite(norm) ? Math.min(1, clip / norm) : 0
-    if (factor > 0)
-      for (let k = 0; k < clippedSum.length; k++) clippedSum[k] += factor * gradient[k]
+    const noise = new Float32Array(size).map(createNormalSampler(random, noiseStdDev))
+    output
+      .write(noise)
+      .add(1, clippedSum)
+      .scale(1 / count)
+  } finally {
+    for (const vector of [clippedSum, norm]) vector.dispose()
   }
-  const drawNoise = createNormalSampler(random, noiseStdDev)
-  for (let k = 0; k < clippedSum.length; k++) clippedSum[k] = (clippedSum[k] + drawNoise()) / count
-  output.write(clippedSum)
-  if (sumOnGpu) output.add(1 / count, sumOnGpu)
-  sumOnGpu?.dispose()
 }
+
+/** A gradient without a finite length would drown the noise, so it is left out. */
+export const addClipped: Formula = (m, sum, g, norm, clip) =>
+  m.add(sum, m.ifFinite(norm, clipped(m, g, norm, clip)))

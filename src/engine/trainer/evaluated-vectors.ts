@@ -82,8 +82,14 @@ export async function readEvaluatedVectors(
   // An invariant holds for each entry, so a sample of the entries is enough. Sending the whole
   // correction would double the bytes of an evaluation.
   const stride = parts.samplesInvariants || own.model.length > LARGE_MODEL_SIZE ? SAMPLE_STRIDE : 1
-  const readSample = (vector: Vector) =>
-    stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read()
+  const takeSample = (values: Float32Array) =>
+    stride > 1
+      ? Float32Array.from(
+          { length: Math.floor(values.length / stride) },
+          (_, k) => values[k * stride],
+        )
+      : values
+  const readSample = async (vector: Vector) => takeSample(await vector.read())
   const correction = algorithm.correction
     ? await writeAndRead((output) => algorithm.correction?.(output), readSample)
     : null
@@ -93,9 +99,7 @@ export async function readEvaluatedVectors(
     own: {
       ...own,
       correction,
-      pull: pull
-        ? sketchPull(pull, stride > 1 ? await readSample(algorithm.model) : own.model)
-        : [],
+      pull: pull ? sketchPull(pull, takeSample(own.model)) : [],
     },
     mean: {
       model: asEvaluationArray(own.model.slice()),

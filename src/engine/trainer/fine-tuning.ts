@@ -57,12 +57,14 @@ export const createFineTuning =
             'diverged',
             `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`,
           )
-        await applyClippingAndDecay(g, x, model, config)
-        await takeStep(x, g, { learningRate: fineTuneRate * learningRate * (1 - step / steps) })
+        applyClippingAndDecay(g, x, model, config)
+        takeStep(x, g, { learningRate: fineTuneRate * learningRate * (1 - step / steps) })
         // Frozen tensors come last in the vector. Weight decay has moved them, so they are put
         // back.
         if (trainableCount < model.size)
-          x.setPart(trainableCount, startParameters, trainableCount, model.size - trainableCount)
+          x.part(trainableCount, model.size - trainableCount).set(
+            startParameters.part(trainableCount, model.size - trainableCount),
+          )
       }
       return {
         ...(await test(runner, x)),

@@ -38,7 +38,7 @@ export class PauseGate {
 
     const startedMs = performance.now()
     while (this.mustPause()) {
-      const outcome = await runInterruptibly(this.parts, () => this.reportLastSteps())
+      const outcome = await runInterruptibly(this.parts, () => flushStepReports(this.parts))
       // The pause may have ended while the last losses were being read from the GPU.
       if (outcome !== 'interrupted' && this.mustPause()) await this.sleep()
     }
@@ -52,17 +52,6 @@ export class PauseGate {
     // After workers have come or gone, `settled` is false until all have agreed on the step. That
     // agreement cannot wait for the pause to end, so the worker does not pause before it.
     return hasReachedPause && !progress.isStopped && options.communicator.settled
-  }
-
-  /**
-   * Reports the pending losses. On a CPU it also reports the pending sketches (small random
-   * projections) of the model; on a GPU those would cost another read-back, so they are read with
-   * the next loss.
-   */
-  private reportLastSteps(): Promise<void> {
-    return this.parts.device.gradient.gpu
-      ? this.parts.losses.report()
-      : flushStepReports(this.parts)
   }
 
   private sleep(): Promise<void> {

@@ -60,6 +60,7 @@ export class PersonalTensors {
     g: Vector
     takeStep: ReturnType<typeof createLocalOptimizer>
   }
+  private readonly canBeLost: boolean
   private savedAtMs = performance.now()
 
   /**
@@ -67,13 +68,14 @@ export class PersonalTensors {
    * @param lastSaved the personal tensors of a worker that has already trained
    */
   constructor(
-    backend: Pick<Backend, 'vectors'>,
+    backend: Pick<Backend, 'vectors' | 'reopen'>,
     runner: ModelRunner,
     config: RunConfig,
     initialParameters: Float32Array,
     private lastSaved?: PersonalState,
   ) {
     const { model, space } = runner
+    this.canBeLost = backend.reopen !== undefined
     const sharedModel = getSharedPart(model)
     const personalSize = sizeOfGroup(model.parameters, 'personal')
     const frozenSize = sizeOfGroup(model.parameters, 'frozen')
@@ -84,7 +86,7 @@ export class PersonalTensors {
     if (personalSize > 0) {
       const memory = new Memory(backend.vectors(personalSize), lastSaved?.memory)
       // The gradient's vector first carries the initial values of the personal tensors into `x`.
-      const g = memory.scratch().setPart(0, this.allParameters, sharedModel.size, personalSize)
+      const g = memory.scratch().set(this.allParameters.part(sharedModel.size, personalSize))
       const tensors = listOptimizerTensors(model, ['personal'], sharedModel.size)
       this.personal = {
         memory,
@@ -97,14 +99,15 @@ export class PersonalTensors {
       ...runner,
       async gradient(parameters, batch, output) {
         await runner.gradient(parameters, batch, output)
-        if (frozenSize > 0) output.scalePart(0, model.size - frozenSize, frozenSize)
+        if (frozenSize > 0) output.part(model.size - frozenSize, frozenSize).zero()
       },
     }
+    const sharedSpace = backend.vectors(sharedModel.size)
     this.sharedRunner = {
       ...runner,
       model: sharedModel,
-      space: backend.vectors(sharedModel.size),
-      state: sharedModel.stateSize > 0 ? backend.vectors(sharedModel.stateSize).zeros() : null,
+      space: sharedSpace,
+      state: sharedModel.stateSize > 0 ? sharedSpace.zeros(sharedModel.stateSize) : null,
       gradient: () =>
         Promise.reject(
           new Error(
@@ -134,16 +137,16 @@ export class PersonalTensors {
   join(sharedParameters: Vector): Vector {
     const { allParameters, personal, sharedRunner, fullRunner } = this
     if (sharedRunner.state)
-      fullRunner.state?.setPart(0, sharedRunner.state, 0, sharedRunner.state.size)
-    if (personal) allParameters.setPart(sharedParameters.size, personal.x, 0, personal.x.size)
-    return allParameters.setPart(0, sharedParameters, 0, sharedParameters.size)
+      fullRunner.state?.part(0, sharedRunner.state.size).set(sharedRunner.state)
+    if (personal) allParameters.part(sharedParameters.size, personal.x.size).set(personal.x)
+    allParameters.part(0, sharedParameters.size).set(sharedParameters)
+    return allParameters
   }
 
   /** To be called when `fullRunner` has changed its state. */
   copyStateToSharedRunner(): void {
     const { sharedRunner, fullRunner } = this
-    if (fullRunner.state)
-      sharedRunner.state?.setPart(0, fullRunner.state, 0, sharedRunner.state.size)
+    if (fullRunner.state) sharedRunner.state?.set(fullRunner.state.part(0, sharedRunner.state.size))
   }
 
   /**
@@ -162,14 +165,14 @@ export class PersonalTensors {
   ) {
     await compute(this.fullRunner, this.join(sharedParameters), this.fullGradient)
     this.copyStateToSharedRunner()
-    sharedGradient.setPart(0, this.fullGradient, 0, sharedGradient.size)
+    sharedGradient.set(this.fullGradient.part(0, sharedGradient.size))
     if (!this.personal) return
     const { x, g, takeStep } = this.personal
-    await takeStep(x, g.setPart(0, this.fullGradient, sharedGradient.size, g.size), {
+    takeStep(x, g.set(this.fullGradient.part(sharedGradient.size, g.size)), {
       learningRate,
     })
     // A GPU can be lost, so the personal tensors are copied to main memory now and then.
-    if (!x.gpu || performance.now() - this.savedAtMs < SNAPSHOT_INTERVAL_MS) return
+    if (!this.canBeLost || performance.now() - this.savedAtMs < SNAPSHOT_INTERVAL_MS) return
     this.savedAtMs = performance.now()
     void this.saveOrUseLastCopy()
   }

@@ -43,13 +43,15 @@ export class RecoverableDevice {
   }
 
   /** Copies the model's parameters and its state, such as BatchNorm statistics, to main memory. */
-  async readSnapshot(): Promise<Snapshot> {
+  readSnapshot(): Promise<Snapshot> {
+    return this.readSnapshotLater()()
+  }
+
+  /** Like `readSnapshot`, but a GPU sends the copy along with its next read-back. */
+  readSnapshotLater(): () => Promise<Snapshot> {
     const { algorithm, runner } = this.device
-    const [parameters, state] = await Promise.all([
-      algorithm.model.read(),
-      runner.state?.read() ?? null,
-    ])
-    return { parameters, state }
+    const [readModel, readState] = [algorithm.model.readLater(), runner.state?.readLater()]
+    return async () => ({ parameters: await readModel(), state: (await readState?.()) ?? null })
   }
 
   keepSnapshot(snapshot: Snapshot): void {

@@ -1,14 +1,17 @@
 /*
- * What happens around every communication round: vectors are read back from the device, a diverged
+ * What happens around every communication round: messages are read back from the device, a diverged
  * model is stopped before it is sent, and the time is measured.
  */
 
 import type { ExchangedVectors } from '../algorithms/types.ts'
-import type { VectorKind } from '../base/message.ts'
-import { exchangeVectors, type RoundArray } from './communicator.ts'
+import { type Message, readMessage, type VectorKind } from '../base/message.ts'
+import type { Vector } from '../base/vector.ts'
+import { copyToMessage, viewAsMessage } from '../compression/device-message.ts'
+import { exchangeVectors, type RoundArray, type RoundMessage } from './communicator.ts'
 import type { PendingLosses } from './losses.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
+import { replaceVectors, type VectorRound } from './vector-rounds.ts'
 import type { Snapshot } from './worker-state.ts'
 
 /** Exchanges the arrays with other workers, and replaces their values by the result. */
@@ -35,19 +38,68 @@ export class RoundRunner {
     this.times = createZeroTimes()
   }
 
+  /**
+   * Runs a round on dense vectors, and replaces them by its results, which the device adds up.
+   * @param factor multiplies what is sent
+   */
+  async runOnVectors(
+    step: number,
+    vectors: ExchangedVectors,
+    runRound: VectorRound,
+    factor = 1,
+  ): Promise<void> {
+    // A worker that shares the device may use a message after its sender has changed the vector.
+    const needsCopy = this.options.communicator.sharesDevice || factor !== 1
+    const toMessage = (vector: Vector) =>
+      needsCopy ? copyToMessage(vector, factor) : viewAsMessage(vector)
+    await replaceVectors(vectors, toMessage, (parts) =>
+      this.runOnMessages(
+        step,
+        parts.map(({ message }) => message),
+        () => runRound(parts),
+        (copies) => this.refuseDivergedModel(step, toArrays(parts, copies)),
+      ),
+    )
+    if (!vectors.model || !this.options.restartFrom) return
+    const [parameters, state = null] = await Promise.all([
+      vectors.model.read(),
+      vectors.state?.read(),
+    ])
+    this.keepModel({ parameters, state })
+  }
+
+  /**
+   * Runs a round that sends these messages. If they stay on the device, nothing waits for it.
+   * @param check gets the messages if they are read
+   */
+  async runOnMessages<Result>(
+    step: number,
+    messages: readonly Message[],
+    runRound: () => Promise<Result>,
+    check?: (copies: Message[]) => void,
+  ): Promise<Result> {
+    const isOnDevice = messages.some(({ kind }) => kind === 'device')
+    // With a lost device, the reads below throw the error that starts its recovery.
+    if (this.options.communicator.sharesDevice && !this.device.isLost && isOnDevice)
+      return this.measure(runRound)
+    // The messages and the loss come in one read-back.
+    const copies = await Promise.all(messages.map(readMessage))
+    return this.run(step, () => {
+      check?.(copies)
+      return runRound()
+    })
+  }
+
   /** Reads vectors from the device, runs the round on their values, and writes the results back. */
-  runOnVectors(step: number, vectors: ExchangedVectors, runRound: ArrayRound): Promise<void> {
-    const exchangeDone = exchangeVectors(vectors, async (arrays) => {
+  runOnArrays(step: number, vectors: ExchangedVectors, runRound: ArrayRound): Promise<void> {
+    return exchangeVectors(vectors, async (arrays) => {
       await this.run(step, () => {
         this.refuseDivergedModel(step, arrays)
         return runRound(arrays)
       })
-      this.keepModel(arrays)
+      const model = findModel(arrays)
+      if (model) this.keepModel(model)
     })
-    // The vectors are being read back from the GPU now. Requesting the loss at the same time saves
-    // a second wait.
-    if (!this.losses.isUpToDate) void this.losses.readLastLoss()
-    return exchangeDone
   }
 
   /**
@@ -59,7 +111,7 @@ export class RoundRunner {
     return this.measure(runRound)
   }
 
-  async measure<Result>(runRound: () => Promise<Result>): Promise<Result> {
+  private async measure<Result>(runRound: () => Promise<Result>): Promise<Result> {
     const { communicator } = this.options
     const timesBefore = communicator.roundTimes()
     const startedMs = performance.now()
@@ -77,17 +129,16 @@ export class RoundRunner {
     if (model) this.losses.checkModel(step, model.parameters, model.state)
   }
 
-  /**
-   * Keeps a copy of the model in case the device is lost. A model that was sent has been read back
-   * anyway, so the copy costs nothing.
-   */
-  private keepModel(arrays: readonly RoundArray[]): void {
-    const model = findModel(arrays)
-    if (!model) return
+  private keepModel(model: Snapshot): void {
     this.device.keepSnapshot(model)
     if (this.options.restartFrom) this.lastAveragedModel = model
   }
 }
+
+const toArrays = (parts: readonly RoundMessage[], copies: readonly Message[]): RoundArray[] =>
+  copies.flatMap((copy, k) =>
+    copy.kind === 'dense' ? [{ kind: parts[k].kind, values: copy.values }] : [],
+  )
 
 function findModel(arrays: readonly RoundArray[]): Snapshot | null {
   const findValues = (kind: VectorKind) =>

@@ -112,7 +112,7 @@ export class Sketcher {
     // The two buffers swap places.
     const [buffer] = this.buffers.reverse()
     await takeObservedStep(this.algorithm, context, (mark, vector) =>
-      vector.sketchInto?.(buffer, STEP_MARKS.indexOf(mark) * SKETCH_SIZE, this.seed),
+      vector.sketch(this.seed, buffer.part(STEP_MARKS.indexOf(mark) * SKETCH_SIZE, SKETCH_SIZE)),
     )
     // A failed read is only logged. If the device is lost, reading the loss fails too, which starts
     // the recovery.

@@ -16,13 +16,7 @@ import {
 } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { BatchGradients } from './batch-gradients.ts'
-import {
-  averageWeighted,
-  averageWithScalars,
-  beginExchange,
-  exchangeVectors,
-  tradeModelSums,
-} from './communicator.ts'
+import { averageWithScalars, beginExchange, tradeModelSums } from './communicator.ts'
 import type { Counters } from './counters.ts'
 import type { PendingLosses } from './losses.ts'
 import type { ModelState } from './model-state.ts'
@@ -31,6 +25,7 @@ import type { RecoverableDevice } from './recoverable-device.ts'
 import type { ArrayRound, RoundRunner } from './round-runner.ts'
 import { computeLearningRate } from './schedule.ts'
 import type { TrainerOptions } from './trainer-options.ts'
+import { averageVectors } from './vector-rounds.ts'
 
 export interface StepParts {
   options: TrainerOptions
@@ -76,10 +71,12 @@ export class StepContexts {
 
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),
-      mix: (vectors) => this.mix(step, vectors),
+      mix: (vectors) => this.mix(step, modelState.attachTo(vectors)),
       beginMix: (vectors) => this.beginMix(step, vectors),
       mixMessages: (messages, kinds) =>
-        rounds.run(step, () => communicator.mixMessages(kinds ?? 'model', messages)),
+        rounds.runOnMessages(step, messages, () =>
+          communicator.mixMessages(kinds ?? 'model', messages),
+        ),
       mixSideData: () => this.mixState(step, modelState.separatelySentState),
 
       average: (vectors, algorithmScalars) =>
@@ -112,12 +109,12 @@ export class StepContexts {
     return {
       ...this.create(step),
       makeEqualOnAllWorkers: (vectors) =>
-        rounds.runOnVectors(step, modelState.attachTo(vectors), averageOverStayed),
+        rounds.runOnArrays(step, modelState.attachTo(vectors), averageOverStayed),
       average: (algorithmVectors, algorithmScalars) => {
         const vectors = modelState.attachTo(algorithmVectors)
         this.countServerTraffic(vectors, { includesSelf: true })
         const averageEqually: ArrayRound = (arrays) => options.communicator.average(arrays)
-        return rounds.runOnVectors(step, vectors, (arrays) =>
+        return rounds.runOnArrays(step, vectors, (arrays) =>
           averageWithScalars(arrays, algorithmScalars, averageEqually),
         )
       },
@@ -126,12 +123,9 @@ export class StepContexts {
 
   // --- gossip ---
 
-  private mix(step: number, algorithmVectors: ExchangedVectors): Promise<void> {
-    const { options, modelState, rounds } = this.parts
-    const vectors = modelState.attachTo(algorithmVectors)
-    const sharedGpu = this.findSharedGpu()
-    if (sharedGpu) return rounds.measure(() => sharedGpu.device.mix(sharedGpu.rounds, vectors))
-    return rounds.runOnVectors(step, vectors, (arrays) => options.communicator.mix(arrays))
+  private mix(step: number, vectors: ExchangedVectors): Promise<void> {
+    const { options, rounds } = this.parts
+    return rounds.runOnVectors(step, vectors, (parts) => options.communicator.mixVectors(parts))
   }
 
   /**
@@ -161,11 +155,7 @@ export class StepContexts {
   }
 
   private async mixState(step: number, state: Vector | null): Promise<void> {
-    const { options, rounds } = this.parts
-    if (state)
-      await exchangeVectors({ state }, (arrays) =>
-        rounds.run(step, () => options.communicator.mix(arrays)),
-      )
+    if (state) await this.mix(step, { state })
   }
 
   // --- all-reduce ---
@@ -178,20 +168,15 @@ export class StepContexts {
     algorithmScalars?: Float32Array,
   ): Promise<void> {
     const { options, modelState, rounds } = this.parts
-    const { communicator, config, weight } = options
+    const { communicator, weight } = options
     const vectors = modelState.attachTo(algorithmVectors)
     this.countServerTraffic(vectors, contributors)
-
-    const sharedGpu = this.findSharedGpu()
-    const canStayOnGpu = !algorithmScalars && config.aggregation !== 'ring'
-    if (sharedGpu && canStayOnGpu)
-      return rounds.measure(() =>
-        sharedGpu.device.average(sharedGpu.rounds, vectors, weight, contributors.ranks),
-      )
-    const averageArrays: ArrayRound = (arrays) =>
-      averageWeighted(communicator, arrays, weight, contributors.ranks)
-    return rounds.runOnVectors(step, vectors, (arrays) =>
-      averageWithScalars(arrays, algorithmScalars, averageArrays),
+    const settings = { scalars: algorithmScalars, weight, ranks: contributors.ranks }
+    return rounds.runOnVectors(
+      step,
+      vectors,
+      (parts) => averageVectors(communicator, parts, settings),
+      weight,
     )
   }
 
@@ -202,7 +187,7 @@ export class StepContexts {
     { kind = 'gradient', ...averaging }: AveragingOptions & { kind?: VectorKind } = {},
   ): Promise<Message> {
     const { options, rounds, counters } = this.parts
-    const mean = await rounds.run(step, () =>
+    const mean = await rounds.runOnMessages(step, [message], () =>
       options.communicator.averageMessage(kind, message, { ...averaging, of: ranks }),
     )
     const uploadedScalarCount = includesSelf ? countScalars(message) : 0
@@ -239,17 +224,6 @@ export class StepContexts {
   private countServerTraffic(vectors: ExchangedVectors, { includesSelf }: Contributors): void {
     const scalarCount = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
     this.parts.counters.countServerScalars(includesSelf ? scalarCount : 0, scalarCount)
-  }
-
-  /**
-   * Simulated workers on one GPU combine their vectors there, without reading them back. After a
-   * lost device or a new roster they take the usual path, which throws the error that starts
-   * recovery.
-   */
-  private findSharedGpu(): TrainerOptions['sharedGpu'] {
-    const { options, device } = this.parts
-    const isUsable = device.gradient.gpu && !device.isLost && options.communicator.settled
-    return isUsable ? options.sharedGpu : undefined
   }
 }
 

@@ -4,28 +4,27 @@
  */
 
 import type { StepContext } from '../algorithms/types.ts'
-import { logIgnored } from '../base/debug-log.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
 interface FinishedStep {
   context: StepContext
   startedMs: number
+  /** What `beginSnapshotIfDue` has returned before the step. */
+  finishSnapshot?: () => Promise<void>
   /** With simulated clients: their mean loss, or null if this worker had none. */
   clientResult?: { loss: Promise<number> | null }
 }
 
 export function recordStep(
   parts: TrainerParts,
-  { context, startedMs, clientResult }: FinishedStep,
+  { context, startedMs, finishSnapshot, clientResult }: FinishedStep,
 ): void {
-  const { device, losses, reporter, rounds } = parts
+  const { losses, reporter, rounds } = parts
   const { step } = context
-  const needsSnapshot = device.isSnapshotDue() || losses.isModelCheckDue(step + 1)
   const report = reporter.prepareStepReport(step, rounds.times)
-  const afterReport = needsSnapshot ? beginSnapshot(parts, step + 1) : undefined
   let loss = clientResult?.loss ?? null
   if (!clientResult && !context.isIdle) loss = losses.readLastLoss()
-  losses.add({ step, startedMs, loss, report, afterReport })
+  losses.add({ step, startedMs, loss, report, afterReport: finishSnapshot })
 }
 
 /** Reports the recorded steps, except the few that a GPU may still be computing. */
@@ -43,17 +42,20 @@ export async function flushStepReports({ losses, device }: TrainerParts): Promis
   await device.current.sketcher?.flush()
 }
 
+/** Call this before a step, so that the copy travels with that step's loss. */
+export const beginSnapshotIfDue = (parts: TrainerParts, step: number) =>
+  parts.device.isSnapshotDue() || parts.losses.isModelCheckDue(step + 1)
+    ? beginSnapshot(parts, step)
+    : undefined
+
 /**
  * Begins to read the model back from the device. The returned function waits for the copy, throws
  * if the model has diverged, and otherwise keeps the copy in case the device is lost.
  */
 export function beginSnapshot({ device, losses }: TrainerParts, step: number): () => Promise<void> {
-  const pendingSnapshot = device.readSnapshot()
-  // If the device is lost, the snapshot may fail while nobody awaits it, which must not be an
-  // unhandled rejection.
-  pendingSnapshot.catch(logIgnored('backend', 'reading a snapshot'))
+  const readSnapshot = device.readSnapshotLater()
   return async () => {
-    const snapshot = await pendingSnapshot
+    const snapshot = await readSnapshot()
     losses.checkModel(step, snapshot.parameters, snapshot.state)
     device.keepSnapshot(snapshot)
   }

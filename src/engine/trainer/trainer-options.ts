@@ -6,11 +6,10 @@ import type { RandomSource } from '../base/random.ts'
 import type { BatchSource } from '../data/batches.ts'
 import type { ClientBatches } from '../data/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import type { Communicator, DryRounds } from './communicator.ts'
+import type { Communicator } from './communicator.ts'
 import type { DeviceObjects, Recovery } from './device-objects.ts'
 import type { DatasetCopy, MetricEvent, StepEvent } from './events.ts'
 import type { Insight } from './insight.ts'
-import type { SharedDevice } from './shared-device.ts'
 import type { Snapshot, WorkerState } from './worker-state.ts'
 
 /** How a worker came into the current roster, which is the list of the workers that train now. */
@@ -58,11 +57,6 @@ export interface TrainerOptions {
   weight?: number
   /** The source of the noise for differential privacy at a step. */
   randomness(step: number): Pick<RandomSource, 'uniform'>
-  /**
-   * Present if simulated workers share one GPU, which then combines their vectors directly. In
-   * `rounds`, workers still wait for each other and count bytes, but send no values.
-   */
-  sharedGpu?: { device: SharedDevice; rounds: DryRounds }
 
   /** The saved state to continue from, whose vectors are already on the device. */
   savedState?: WorkerState

@@ -15,7 +15,7 @@ import { settleInRoster } from './membership.ts'
 import { isFinalEvaluation } from './metrics.ts'
 import { PauseGate } from './pausing.ts'
 import { saveWorker } from './saving.ts'
-import { recordStep, reportSteps } from './step-reports.ts'
+import { beginSnapshotIfDue, recordStep, reportSteps } from './step-reports.ts'
 import type { TrainerOptions } from './trainer-options.ts'
 import { createTrainerParts, type TrainerParts } from './trainer-parts.ts'
 import type { WorkerState } from './worker-state.ts'
@@ -83,10 +83,11 @@ export class Trainer {
    */
   private async trainStep(step: number): Promise<void> {
     const { progress, device, modelState, contexts, rounds, clients } = this.parts
-    const { algorithm, sketcher } = device.current
+    const { algorithm, memory, sketcher } = device.current
     const startedMs = performance.now()
     rounds.resetTimes()
     const context = contexts.create(step)
+    const finishSnapshot = beginSnapshotIfDue(this.parts, step)
     let clientResult: { loss: Promise<number> | null } | undefined
     try {
       // In cross-device federated learning, a step is a whole round of simulated clients.
@@ -101,8 +102,11 @@ export class Trainer {
       // simulated clients has changed nothing yet, and is repeated.
       if (error instanceof RosterChanged && !clients) progress.step++
       throw error
+    } finally {
+      memory.space.endStep()
+      this.options.communicator.endStep()
     }
-    recordStep(this.parts, { context, startedMs, clientResult })
+    recordStep(this.parts, { context, startedMs, finishSnapshot, clientResult })
     progress.step++
     await reportSteps(this.parts)
   }

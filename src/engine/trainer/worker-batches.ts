@@ -18,10 +18,11 @@ import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
 import { countCalibrationImagesPerWorker } from '../settings/fields/training.ts'
-import { averageWeighted, type Communicator } from './communicator.ts'
+import type { Communicator } from './communicator.ts'
 import type { DeviceLoaderOptions } from './device-loader.ts'
 import { SHARD_PREVIEW_IMAGES, STRIP_IMAGES, sampleBalanced, sampleUniformly } from './insight.ts'
 import type { TrainerOptions } from './trainer-options.ts'
+import { averageVectors } from './vector-rounds.ts'
 import type { WorkerData } from './worker-data.ts'
 import type { WorkerState } from './worker-state.ts'
 
@@ -116,7 +117,8 @@ export class WorkerBatches {
         this.shard,
         this.samplePositions(countCalibrationImagesPerWorker(this.config)),
       ),
-      average: (values) => averageWeighted(communicator, [{ kind: 'state', values }], this.weight),
+      average: async (scalars) =>
+        void (await averageVectors(communicator, [], { scalars, weight: this.weight })),
     }
   }
 

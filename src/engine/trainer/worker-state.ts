@@ -14,8 +14,7 @@ export interface Snapshot {
 }
 
 /**
- * The time between two snapshots, if no exchange with other workers copies the model from the
- * device anyway. If the device is lost, so are the steps since the last snapshot.
+ * The time between two snapshots. If the device is lost, so are the steps since the last one.
  */
 export const SNAPSHOT_INTERVAL_MS = 1_000
 

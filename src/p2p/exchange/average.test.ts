@@ -14,7 +14,7 @@ import {
   valueBits,
 } from '../wire/messages.fixture.ts'
 import type { Aggregation } from './average.ts'
-import { mean } from './combine.ts'
+import { addUpHere, mean } from './combine.ts'
 
 const SIZES = [1, 2, 3, 4, 5, 6, 7, 8, 9]
 const AGGREGATIONS = ['all-gather', 'server', 'ring'] as const satisfies Aggregation[]
@@ -263,7 +263,7 @@ describe('messages', () => {
     const [got] = await Promise.all(
       exchanges.map((exchange) => exchange.averageMessage('gradient', message)),
     )
-    expect(got).toEqual(message)
+    expect(addUpHere(got)).toEqual(message)
   })
 })
 

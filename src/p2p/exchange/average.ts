@@ -5,9 +5,9 @@
  */
 
 import type { AveragingOptions, Message } from '../../engine/index.ts'
-import { roundAsReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
-import { mean, meanOverSenders } from './combine.ts'
+import { addUpHere, mean, meanOverSenders } from './combine.ts'
+import { listDeviceMessages } from './device-links.ts'
 import { gather } from './gather.ts'
 import type { Guard } from './guard.ts'
 import { averageByRing } from './ring-all-reduce.ts'
@@ -18,6 +18,7 @@ import {
   expectLike,
   listOtherRanks,
   type Round,
+  roundAsReceived,
 } from './round.ts'
 import { averageInSlices } from './slices.ts'
 
@@ -52,8 +53,8 @@ export interface MeanOptions extends AveragingOptions {
 }
 
 /**
- * Returns the mean of each array over all workers. The results share no memory with what was sent
- * or received.
+ * Returns the mean of each array over all workers. A result can be a sum that lists what was sent
+ * and received.
  */
 export async function averageArrays(
   round: Round,
@@ -116,7 +117,9 @@ async function averageByServer(
       from: senders,
       expect: expectLike(arrays, form),
     })
-    const exactMeans = computeMeans(round, arrays, partsByRank, guard, options)
+    const exactMeans = computeMeans(round, arrays, partsByRank, guard, options).map((message) =>
+      listDeviceMessages([{ message }]).length > 0 ? message : addUpHere(message),
+    )
     // `options.answer` is a function that compresses the server's reply.
     const means = options.answer ? await Promise.all(exactMeans.map(options.answer)) : exactMeans
     const answer = arrays.map(({ kind }, arrayIndex) => ({ kind, message: means[arrayIndex] }))
@@ -134,11 +137,14 @@ async function averageByServer(
     from: [0],
     expect: expectLike(arrays, form ?? 'float32'),
   })
+  const received = getPart(partsByRank, 0)
+  // The server has checked the terms of a sum that stays on the device.
+  if (received.some(({ message }) => message.kind === 'sum'))
+    return received.map(({ message }) => message)
   // Without a usable answer, the worker continues with its own arrays.
   const areCompressed = form === 'message'
   const answer = guard.admit(partsByRank, arrays, areCompressed).get(0) ?? arrays
-  // The result is copied, because other simulated workers may read the same received message.
-  return answer.map(({ message }) => structuredClone(message))
+  return answer.map(({ message }) => message)
 }
 
 /**
@@ -153,10 +159,7 @@ function computeMeans(
   guard: Guard,
   { of: participants, overSenders, form }: MeanOptions,
 ): Message[] {
-  const ownPart = ownArrays.map(({ kind, message, float16 }) => ({
-    kind,
-    message: roundAsReceived(message, float16),
-  }))
+  const ownPart = ownArrays.map(roundAsReceived)
   const ranks = participants ?? Array.from({ length: size }, (_, j) => j)
   const admittedParts = guard.admitAll(
     new Map(ranks.map((j) => [j, j === rank ? ownPart : getPart(partsByRank, j)])),

@@ -10,7 +10,7 @@ import {
   randomMessage,
   valueBits,
 } from '../wire/messages.fixture.ts'
-import { combine, mean } from './combine.ts'
+import { addUpHere, combine, mean } from './combine.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
@@ -24,7 +24,10 @@ function expected(
 ): number[] {
   const vectors = messages.map(decodeMessage)
   return Array.from({ length: size }, (_, k) => {
-    const sum = vectors.reduce((acc, vector, j) => Math.fround(acc + weights[j] * vector[k]), 0)
+    const sum = vectors.reduce(
+      (acc, vector, j) => Math.fround(acc + Math.fround(Math.fround(weights[j]) * vector[k])),
+      0,
+    )
     return Math.fround(sum / divisor)
   })
 }
@@ -54,21 +57,25 @@ test('by hand: the same blocks stay blocks, others become dense', () => {
   })
   const ends = [0, 1, 3, 4]
   expect(mean([blocks(ends, 4, 2), blocks(ends, 8, 4)], 4)).toEqual(blocks(ends, 6, 3))
-  expect(mean([blocks(ends, 4, 2), blocks([2, 4], 4, 8)], 4)).toEqual(
+  expect(addUpHere(mean([blocks(ends, 4, 2), blocks([2, 4], 4, 8)], 4))).toEqual(
     createDenseMessage(2, 0, 2, 5),
   )
-  expect(mean([blocks(ends, 4, 2), blocks([3, 4], 4)], 4)).toEqual(createDenseMessage(2, 0, 0, 3))
-  expect(mean([blocks(ends, 4, 2), sparse(4, [1, 2])], 4)).toEqual(createDenseMessage(2, 1, 0, 1))
+  expect(addUpHere(mean([blocks(ends, 4, 2), blocks([3, 4], 4)], 4))).toEqual(
+    createDenseMessage(2, 0, 0, 3),
+  )
+  expect(addUpHere(mean([blocks(ends, 4, 2), sparse(4, [1, 2])], 4))).toEqual(
+    createDenseMessage(2, 1, 0, 1),
+  )
 })
 
 test('by hand: quantized messages become dense', () => {
   const byte: Message = { kind: 'byte', size: 3, scale: 254, codes: Int8Array.of(-127, 0, 1) }
   const sign: Message = { kind: 'sign', size: 3, scale: 2, bits: Uint8Array.of(0b101) }
-  expect(combine([byte, sign], 3, [1, 1])).toEqual(createDenseMessage(-252, -2, 4))
+  expect(addUpHere(combine([byte, sign], 3, [1, 1]))).toEqual(createDenseMessage(-252, -2, 4))
 })
 
 test('nobody heard is zero everywhere', () => {
-  expect(combine([], 2, [])).toEqual(createDenseMessage(0, 0))
+  expect(addUpHere(combine([], 2, []))).toEqual(createDenseMessage(0, 0))
 })
 
 describe('on random messages', () => {

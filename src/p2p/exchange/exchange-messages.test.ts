@@ -10,7 +10,8 @@ import {
   randomMessage,
   toComparableBits,
 } from '../wire/messages.fixture.ts'
-import { combine } from './combine.ts'
+import { addUpHere, combine } from './combine.ts'
+import { roundWeights } from './gossip.ts'
 
 const model = (...values: number[]): RoundArray[] => [
   { kind: 'model', values: Float32Array.from(values) },
@@ -39,7 +40,7 @@ describe('mixMessages', () => {
           exchanges.map((exchange, i) => exchange.mixMessages('model', messages[i])),
         )
         mixed.forEach((both, i) => {
-          const row = matrix(5)[i]
+          const row = roundWeights(matrix(5)[i], i)
           const ranks = [0, 1, 2, 3, 4].filter((j) => row[j] !== 0)
           both.forEach((got, m) => {
             const expected = combine(
@@ -47,8 +48,8 @@ describe('mixMessages', () => {
               40,
               ranks.map((j) => row[j]),
             )
-            expect(toComparableBits(got)).toEqual(toComparableBits(expected))
-            expect(got.kind).toBe(kind === 'sparse' || kind === 'blocks' ? kind : 'dense')
+            expect(toComparableBits(addUpHere(got))).toEqual(toComparableBits(addUpHere(expected)))
+            expect(got.kind).toBe(kind === 'sparse' || kind === 'blocks' ? kind : 'sum')
           })
         })
       }
@@ -67,7 +68,10 @@ describe('mixMessages', () => {
       exchanges[0].mixMessages('model', [sparse]),
       exchanges[1].mixMessages('model', [createDenseMessage(2, 2, 2)]),
     ])
-    expect(mixed).toEqual([[createDenseMessage(1, 3, 1)], [createDenseMessage(1, 3, 1)]])
+    expect(mixed.flat().map(addUpHere)).toEqual([
+      createDenseMessage(1, 3, 1),
+      createDenseMessage(1, 3, 1),
+    ])
     const waiting = exchanges[0].mixMessages('model', [{ ...sparse, size: 4 }])
     const other = exchanges[1].mixMessages('model', [createDenseMessage(1, 2, 3)])
     await flush()
@@ -83,8 +87,8 @@ describe('mixMessages', () => {
     const [[a], [b]] = await Promise.all(
       exchanges.map((exchange) => exchange.mixMessages('model', [message])),
     )
-    expect(a).toEqual(b)
-    expect(a).toEqual(createDenseMessage(Math.fround(0.1)))
+    expect(addUpHere(a)).toEqual(addUpHere(b))
+    expect(addUpHere(a)).toEqual(createDenseMessage(Math.fround(0.1)))
   })
 })
 
@@ -101,10 +105,12 @@ describe('mix with float16', () => {
     await Promise.all(exchanges.map((exchange, i) => exchange.mix(arrays[i])))
     arrays.forEach(([{ values }], i) => {
       const ranks = [0, 1, 2, 3].filter((j) => ringMatrix(4)[i][j] !== 0)
-      const mixed = combine(
-        ranks.map((j): Message => ({ kind: 'dense', size: 20, values: rounded(before[j]) })),
-        20,
-        ranks.map(() => 1 / 3),
+      const mixed = addUpHere(
+        combine(
+          ranks.map((j): Message => ({ kind: 'dense', size: 20, values: rounded(before[j]) })),
+          20,
+          ranks.map((j) => roundWeights(ringMatrix(4)[i], i)[j]),
+        ),
       )
       if (mixed.kind !== 'dense') throw new Error(mixed.kind)
       const own = rounded(before[i])

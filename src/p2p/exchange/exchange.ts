@@ -8,29 +8,29 @@
  * goes, it rejects every round until `settle` has been called. A rejected round changes no array.
  */
 
-import type {
-  Communicator,
-  DryRounds,
-  FixedPointArray,
-  Message,
-  RoundArray,
-  SentBytes,
-  VectorKind,
-  VectorShape,
+import {
+  type Communicator,
+  type FixedPointArray,
+  type Message,
+  type RoundArray,
+  type RoundMessage,
+  readMessage,
+  type SentBytes,
+  type VectorKind,
+  type WireMessage,
 } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
+import type { RoundOperation } from '../wire/frame-layout.ts'
 import type { PayloadByKind } from '../wire/ledger.ts'
 import type { Roster } from '../wire/types.ts'
 import { averageArrays, type MeanOptions } from './average.ts'
-import { createDryRound, createPlaceholder, exchangeWithServer } from './dry-round.ts'
+import { listDeviceMessages } from './device-links.ts'
 import { ExchangeError } from './exchange-errors.ts'
 import type { ExchangeOptions } from './exchange-options.ts'
 import { asFloats, createFixedPointMean, splitIntoWords, WORDS_PER_VALUE } from './fixed-point.ts'
-import { gather } from './gather.ts'
 import { findNeighborhood, gossip } from './gossip.ts'
 import { Guard, type RefusalReason, type UsualNorms } from './guard.ts'
 import {
-  addressToEach,
   createDenseArray,
   type ExpectedArray,
   expectLike,
@@ -43,7 +43,7 @@ import { Rounds } from './rounds.ts'
 import { SecureAggregation } from './secure-aggregation.ts'
 import { averageInSlices } from './slices.ts'
 
-export class Exchange extends Rounds implements Communicator, DryRounds {
+export class Exchange extends Rounds implements Communicator {
   /** Refuses received vectors that are not finite, or whose norm is far larger than usual. */
   private readonly guard: Guard
   private readonly secureAggregation: SecureAggregation | null
@@ -54,23 +54,40 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     const reportRefusal = (sender: number, reason: RefusalReason) => {
       if (sender !== this.rank) options.onRefused?.(this.members[sender], reason)
     }
-    this.guard = new Guard(reportRefusal, options.robustAggregation, options.usualNorms, (sender) =>
-      this.isDropped(sender),
+    this.guard = new Guard(
+      reportRefusal,
+      options.robustAggregation,
+      options.usualNorms,
+      (sender) => this.isDropped(sender),
+      () => options.deviceLinks?.close(),
     )
+  }
+
+  /** Everything but a plain weighted sum of this round's messages needs their values in main memory. */
+  get sharesDevice(): boolean {
+    const {
+      deviceLinks,
+      float16,
+      robustAggregation,
+      secureAggregation,
+      maxStaleness,
+      aggregation,
+    } = this.options
+    const needsValues =
+      float16 || robustAggregation || secureAggregation || maxStaleness || aggregation === 'ring'
+    return deviceLinks?.isOpen === true && !needsValues
   }
 
   // --- gossip: v_i = sum_j W_ij v_j, where W is the mixing matrix ---
 
-  /** Mixes the arrays in place. */
-  async mix(arrays: RoundArray[]): Promise<void> {
-    const results = await this.runRound('mix', (round) =>
-      this.gossip(round, this.toFrameArrays(arrays)),
+  mixVectors(parts: readonly RoundMessage[]): Promise<Message[]> {
+    return this.runWithMessages('mix', this.choosePrecision(parts), (round, sent) =>
+      this.gossip(round, sent),
     )
-    writeResults(arrays, results)
   }
 
   /**
-   * Does `mix` in two halves, so that the caller can compute while its frames travel. Resolves once
+   * Mixes the arrays in place, in two halves, so that the caller can compute while its frames travel. Resolves once
    * they are sent, with the function that receives and mixes. No other call is allowed in between.
    */
   async beginMix(arrays: RoundArray[]): Promise<() => Promise<void>> {
@@ -107,7 +124,9 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       kind: typeof kinds === 'string' ? kinds : kinds[index],
       message,
     }))
-    return this.runRound('mixMessages', (round) => this.gossip(round, arrays, { form: 'message' }))
+    return this.runWithMessages('mixMessages', arrays, (round, sent) =>
+      this.gossip(round, sent, { form: 'message' }),
+    )
   }
 
   /** The ranks to which this worker sends in the next round. */
@@ -151,13 +170,24 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     writeResults(arrays, means)
   }
 
+  averageVectors(parts: readonly RoundMessage[], ranks?: readonly number[]): Promise<Message[]> {
+    return this.runWithMessages('average', this.choosePrecision(parts), (round, sent) =>
+      this.allReduce(round, sent, { of: ranks }),
+    )
+  }
+
   async averageMessage(
     kind: VectorKind,
     message: Message,
     options: Omit<MeanOptions, 'form'> = {},
   ): Promise<Message> {
-    const [mean] = await this.runRound('averageMessage', (round) =>
-      this.allReduce(round, [{ kind, message }], { ...options, form: 'message' }),
+    const compressMean = options.answer
+    const answer =
+      compressMean && (async (mean: Message) => this.prepareToSend(await compressMean(mean)))
+    const [mean] = await this.runWithMessages(
+      'averageMessage',
+      [{ kind, message }],
+      (round, sent) => this.allReduce(round, sent, { ...options, answer, form: 'message' }),
     )
     return mean
   }
@@ -224,8 +254,8 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
    */
   async tradeMessages(
     kind: VectorKind,
-    messagesByRank: ReadonlyMap<number, readonly Message[]>,
-  ): Promise<Map<number, Message[]>> {
+    messagesByRank: ReadonlyMap<number, readonly WireMessage[]>,
+  ): Promise<Map<number, WireMessage[]>> {
     const frames = mapFrames(messagesByRank, (message) => ({ kind, message }))
     // The mixing matrix is doubly stochastic, so a worker that sends nothing receives nothing
     // either.
@@ -234,7 +264,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       ? { each: { kind, size: firstMessage.size, form: 'message' } }
       : null
     const receivedFrames = await this.trade(frames, { expect, areCompressed: true })
-    return mapFrames(receivedFrames, ({ message }) => message)
+    return mapFrames(receivedFrames, ({ message }) => message as WireMessage)
   }
 
   private trade(
@@ -258,33 +288,36 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     })
   }
 
-  // --- dry rounds ---
-  // Simulated workers on one GPU combine their vectors there. They only wait for each other here,
-  // and count the bytes that they would have sent.
+  // --- messages on a device ---
 
   /**
-   * Returns the terms of sum_j W_ij v_j. This worker stands in for a neighbor whose frame is
-   * dropped.
+   * Runs a round that sends these arrays. If their messages must be read from the device, the
+   * results name the originals, so that a worker need not upload what it has sent.
    */
-  dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]> {
-    return this.runRound('mix', async (round) => {
-      const { weights, sources, targets } = findNeighborhood(this.options, this)
-      const send = addressToEach(targets, shapes.map(createPlaceholder))
-      await createDryRound(round).exchange({ send, from: sources, expect: null })
-      const ranks = [...weights.keys()].filter((j) => weights[j] !== 0)
-      return ranks.map((j) => ({ rank: this.isDropped(j) ? round.rank : j, weight: weights[j] }))
+  private async runWithMessages(
+    operation: RoundOperation,
+    arrays: FrameArray[],
+    work: (round: Round, sent: FrameArray[]) => Promise<Message[]>,
+  ): Promise<Message[]> {
+    const isInMainMemory = arrays.every(
+      ({ message }) => message.kind !== 'device' && message.kind !== 'sum',
+    )
+    if (isInMainMemory || (this.sharesDevice && listDeviceMessages(arrays).length > 0))
+      return this.runRound(operation, (round) => work(round, arrays))
+    const copies = await Promise.all(arrays.map(({ message }) => readMessage(message)))
+    const sent = arrays.map((array, k) => ({ ...array, message: copies[k] }))
+    const results = await this.runRound(operation, (round) => work(round, sent))
+    return results.map((result, k) => {
+      if (result.kind !== 'sum') return result
+      const terms = result.terms.map((term) =>
+        term.message === copies[k] ? { ...term, message: arrays[k].message } : term,
+      )
+      return { ...result, terms }
     })
   }
 
-  /** Ring all-reduce has no dry round. */
-  dryAverage(shapes: readonly VectorShape[], ranks?: readonly number[]): Promise<void> {
-    return this.runRound('average', async (round) => {
-      const dryRound = createDryRound(round)
-      const placeholders = shapes.map(createPlaceholder)
-      if (this.options.aggregation === 'server')
-        await exchangeWithServer(dryRound, placeholders, ranks)
-      else await gather(dryRound, placeholders, 'float32', ranks)
-    })
+  private prepareToSend(message: Message): Message | Promise<Message> {
+    return this.sharesDevice ? message : readMessage(message)
   }
 
   // --- membership and statistics ---
@@ -329,19 +362,26 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   private toFrameArrays(arrays: readonly RoundArray[]): FrameArray[] {
-    return arrays.map(({ kind, values, isApproximate }) => {
-      if (isApproximate) return createDenseArray(kind, values, isApproximate)
-      // Evaluations must be exact, and BatchNorm's statistics may exceed the range of float16.
-      const needsFloat32 = kind === 'evaluation' || kind === 'state'
-      return createDenseArray(kind, values, this.options.float16 && !needsFloat32)
-    })
+    return this.choosePrecision(
+      arrays.map(({ kind, values, isApproximate }) =>
+        createDenseArray(kind, values, isApproximate),
+      ),
+    )
+  }
+
+  private choosePrecision(arrays: readonly FrameArray[]): FrameArray[] {
+    // Evaluations must be exact, and BatchNorm's statistics may exceed the range of float16.
+    const needsFloat32 = ({ kind }: FrameArray) => kind === 'evaluation' || kind === 'state'
+    return arrays.map((array) =>
+      this.options.float16 && !needsFloat32(array) ? { ...array, float16: true } : array,
+    )
   }
 }
 
 /** Called only when nothing can fail any more, so that either all arrays change or none. */
 function writeResults(arrays: readonly RoundArray[], results: readonly Message[]): void {
-  for (const [index, { kind, values }] of arrays.entries())
-    values.set(getDenseValues({ kind, message: results[index] }))
+  for (const [index, { values }] of arrays.entries())
+    values.set(getDenseValues({ message: results[index] }))
 }
 
 /** Converts every item of every rank's frame. */

@@ -3,10 +3,9 @@
  * *frame* is the message to one neighbor, and the *guard* refuses frames with implausible values.
  */
 
-import type { Message } from '../../engine/index.ts'
-import { roundAsReceived } from '../wire/codec.ts'
+import { type Message, sum } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
-import { mixMessages } from './combine.ts'
+import { addUpHere, combine } from './combine.ts'
 import { ExchangeError } from './exchange-errors.ts'
 import type { ExchangeOptions } from './exchange-options.ts'
 import type { Guard } from './guard.ts'
@@ -18,11 +17,12 @@ import {
   expectLike,
   getDenseValues,
   type Round,
+  roundAsReceived,
 } from './round.ts'
 
 /** A worker's edges in the graph of one round. */
 export interface Neighborhood {
-  /** The worker's row of W. */
+  /** The worker's row of W, in float32. */
   weights: number[]
   /** The other ranks from which it receives, where W_ij != 0, ascending. */
   sources: number[]
@@ -58,7 +58,18 @@ export function findNeighborhood(
     // trackers' sum, so its weight is subtracted again.
     for (const j of sources) if (isLost(j, rank)) trackerCorrection -= matrix[rank][j]
   }
-  return { weights: matrix[rank], sources, targets, trackerCorrection }
+  return { weights: roundWeights(matrix[rank], rank), sources, targets, trackerCorrection }
+}
+
+/**
+ * Rounds a row of W to float32 without changing its sum. Three times float32(1/3) is above 1, and
+ * algorithms such as D2 would add that error up from round to round.
+ */
+export function roundWeights(row: readonly number[], rank: number): number[] {
+  const roundWeight = (weight: number) => Math.round(weight * 2 ** 24) / 2 ** 24
+  const rounded = row.map(roundWeight)
+  rounded[rank] += roundWeight(sum(row)) - sum(rounded)
+  return rounded
 }
 
 interface GossipInput {
@@ -84,10 +95,7 @@ export async function gossip(
     from: sources,
     expect: expectLike(arrays, form),
   })
-  const ownRoundedArrays = arrays.map(({ kind, message, float16 }) => ({
-    kind,
-    message: roundAsReceived(message, float16),
-  }))
+  const ownRoundedArrays = arrays.map(roundAsReceived)
   const admittedFrames = guard.admitNeighbors(receivedFrames, ownRoundedArrays, form === 'message')
   const ranks = [...weights.keys()].filter(
     (j) => weights[j] !== 0 || (j === round.rank && trackerCorrection !== 0),
@@ -111,13 +119,11 @@ export async function gossip(
     const ownWeight = weights[round.rank] + (kind === 'tracker' ? trackerCorrection : 0)
     const terms = ranks.map((j) => (admittedFrames.get(j) ?? ownRoundedArrays)[index].message)
     const termWeights = ranks.map((j) => (j === round.rank ? ownWeight : weights[j]))
-    return mixMessages(terms, message.size, termWeights)
+    return combine(terms, message.size, termWeights)
   }
   return arrays.map((array, index) => {
     const mixed = mixArray(array, index)
-    if (array.float16)
-      addRoundingError({ kind: array.kind, message: mixed }, array, ownRoundedArrays[index])
-    return mixed
+    return array.float16 ? addRoundingError(mixed, array, ownRoundedArrays[index]) : mixed
   })
 }
 
@@ -125,9 +131,11 @@ export async function gossip(
  * With q = float16(v), a worker computes sum_j W_ij q_j + (v_i - q_i). That preserves the sum over
  * all workers, and updates that are too small for float16 are not lost.
  */
-function addRoundingError(mixed: FrameArray, exact: FrameArray, rounded: FrameArray): void {
-  const sums = getDenseValues(mixed)
+function addRoundingError(mixed: Message, exact: FrameArray, rounded: FrameArray): Message {
+  const message = addUpHere(mixed)
+  const sums = getDenseValues({ message })
   const exactValues = getDenseValues(exact)
   const roundedValues = getDenseValues(rounded)
   for (let k = 0; k < sums.length; k++) sums[k] += exactValues[k] - roundedValues[k]
+  return message
 }

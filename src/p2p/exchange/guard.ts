@@ -5,9 +5,10 @@
  */
 
 import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
-import { decodeFactors } from '../../engine/base/factors.ts'
-import type { Message, VectorKind } from '../../engine/index.ts'
+import { listExpansions } from '../../engine/base/low-rank.ts'
+import { decodeMessage, logIgnored, type Message, type VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
+import { listDeviceMessages } from './device-links.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'
 
 /**
@@ -56,6 +57,8 @@ export class Guard {
     usualNorms: UsualNorms = { ofNeighbors: {}, ofAll: {} },
     /** Decides whether a neighbor's message of this round counts as lost. */
     private readonly isLost: (rank: number) => boolean = () => false,
+    /** Called if a message that has stayed on a device should have been refused. */
+    private readonly onMissedRefusal = () => {},
   ) {
     this.usualGossipNorms = new Map(Object.entries(usualNorms.ofNeighbors))
     this.usualAverageNorms = new Map(Object.entries(usualNorms.ofAll))
@@ -90,12 +93,8 @@ export class Guard {
     ownPart: Part,
     areCompressed: boolean,
   ): Map<number, P> {
-    const refusals = this.findRefusals(
-      new Map<number, Part>([[OWN_PART_KEY, ownPart], ...arrivedParts]),
-      this.usualGossipNorms,
-      areCompressed,
-      computeSquaredNorms(ownPart).get('model'),
-    )
+    const parts = new Map<number, Part>([[OWN_PART_KEY, ownPart], ...arrivedParts])
+    const refusals = this.refuse(parts, this.usualGossipNorms, areCompressed)
     return new Map([...arrivedParts].filter(([rank]) => !refusals.has(rank)))
   }
 
@@ -104,7 +103,7 @@ export class Guard {
    * they accept the same ones.
    */
   admitAll<P extends Part>(parts: ReadonlyMap<number, P>, areCompressed = false): P[] {
-    const refusals = this.findRefusals(parts, this.usualAverageNorms, areCompressed)
+    const refusals = this.refuse(parts, this.usualAverageNorms, areCompressed)
     return [...parts].flatMap(([rank, part]) => (refusals.has(rank) ? [] : [part]))
   }
 
@@ -129,6 +128,33 @@ export class Guard {
   }
 
   /**
+   * Reports and returns the parts that must be left out. Nobody waits for the norms of messages on a
+   * device, so those are checked when the norms arrive.
+   */
+  private refuse(
+    parts: ReadonlyMap<number, Part>,
+    usualNorms: Map<string, number>,
+    areCompressed: boolean,
+  ): Map<number, RefusalReason> {
+    const findRefusals = () => this.findRefusals(parts, usualNorms, areCompressed)
+    const deviceMessages = listDeviceMessages([...parts.values()].flat())
+    if (deviceMessages.length > 0) {
+      const checkLater = async () => {
+        const norms = await Promise.all(deviceMessages.map((message) => message.readSquaredNorm()))
+        for (const [k, message] of deviceMessages.entries()) squaredNormCache.set(message, norms[k])
+        if (findRefusals().size > 0) this.onMissedRefusal()
+      }
+      // If the device is lost, reading the loss fails too, which starts the recovery.
+      checkLater().catch(logIgnored('backend', 'reading the norms of messages'))
+      return new Map()
+    }
+    const refusals = findRefusals()
+    for (const [rank, reason] of refusals) if (rank !== OWN_PART_KEY) this.onRefused(rank, reason)
+    return refusals
+  }
+
+  /**
+   * Also raises the usual norms.
    * @param areCompressed Compressed messages hold updates, whose norms differ between workers far
    * more than those of models. So all of them are checked as the kind `residual`.
    */
@@ -136,8 +162,8 @@ export class Guard {
     parts: ReadonlyMap<number, Part>,
     usualNorms: Map<string, number>,
     areCompressed: boolean,
-    ownModelSquaredNorm?: number,
   ): Map<number, RefusalReason> {
+    const ownModelSquaredNorm = computeSquaredNorms(parts.get(OWN_PART_KEY) ?? []).get('model')
     const squaredNormsByRank = new Map(
       [...parts].map(([rank, part]) => [
         rank,
@@ -170,7 +196,6 @@ export class Guard {
       else if ([...part].some(([kind, norm]) => !isPlausible(norm, kind)))
         refusals.set(rank, 'too-large')
     }
-    for (const [rank, reason] of refusals) if (rank !== OWN_PART_KEY) this.onRefused(rank, reason)
     return refusals
   }
 }
@@ -221,13 +246,13 @@ function computeSquaredNorm(message: Message): number {
       return message.scale * message.scale * message.size
     // This is exact if the rows of each right factor are orthonormal, and else low by at most the rank.
     case 'low-rank':
-      return decodeFactors(message).reduce(
-        (sum, { left, right, rank }) => sum + (sumOfSquares(left) * sumOfSquares(right)) / rank,
-        0,
-      )
+      return listExpansions(message.shapes).reduce((sum, { rows, columns, depth: rank, a, b }) => {
+        const left = message.left.values.subarray(a.offset, a.offset + rank * rows)
+        const right = message.right.values.subarray(b.offset, b.offset + rank * columns)
+        return sum + (sumOfSquares(left) * sumOfSquares(right)) / rank
+      }, 0)
     default:
-      message satisfies never
-      throw new Error('unreachable')
+      return sumOfSquares(decodeMessage(message))
   }
 }
 

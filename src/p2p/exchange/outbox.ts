@@ -1,9 +1,11 @@
 import { countChunkHeaderBytes } from '../wire/chunks.ts'
-import { encodeFrame, type Frame, type FrameArray } from '../wire/frame.ts'
+import { chooseArrayCoding } from '../wire/codec.ts'
+import { encodeFrame, type Frame, type FrameArray, type RoundFrame } from '../wire/frame.ts'
 import { countFrame, countPayloadByKind } from '../wire/frame-count.ts'
-import { ENTRY_BYTES, HEADER_BYTES } from '../wire/frame-layout.ts'
+import { ENTRY_BYTES, HEADER_BYTES, padToFourBytes } from '../wire/frame-layout.ts'
 import { addBytes, addPayload, zeroBytes, zeroPayload } from '../wire/ledger.ts'
 import type { PeerId, Transport } from '../wire/types.ts'
+import { listDeviceMessages } from './device-links.ts'
 
 /**
  * Encodes a worker's *frames* (its messages to other workers), and passes them to the transport. It
@@ -18,13 +20,16 @@ export class Outbox {
 
   constructor(
     private readonly transport: Transport,
+    private readonly handOverOnDevice: (to: PeerId, frame: RoundFrame) => void,
     private readonly maxFrameBytes: number,
     private readonly chunkBytes?: number,
   ) {}
 
   /** Sends the same frame to several peers. It is encoded only once. */
-  send(recipients: readonly PeerId[], frame: Frame, isCounted = true): void {
+  send(recipients: readonly PeerId[], frame: Frame): void {
     if (recipients.length === 0) return
+    if (frame.type === 'round' && listDeviceMessages(frame.arrays).length > 0)
+      return this.sendOnDevice(recipients, frame)
     const writeStartMs = performance.now()
     const message = encodeFrame(frame, this.maxFrameBytes)
     const byteCount = countFrame(
@@ -32,7 +37,7 @@ export class Outbox {
       countChunkHeaderBytes(message.byteLength, this.chunkBytes),
     )
     const payloadByKind = countPayloadByKind(message)
-    for (let i = 0; isCounted && i < recipients.length; i++) {
+    for (let i = 0; i < recipients.length; i++) {
       addBytes(this.sent, byteCount)
       addPayload(this.sentByKind, payloadByKind)
     }
@@ -42,24 +47,20 @@ export class Outbox {
     this.sendMs += performance.now() - sendStartMs
   }
 
-  /**
-   * Adds the bytes of a frame of dense float32 training vectors to the counts, without encoding or
-   * sending it.
-   */
-  countDense(arrays: readonly FrameArray[]): void {
-    const headerBytes = HEADER_BYTES + ENTRY_BYTES * arrays.length
-    const payloadBytes = arrays.reduce(
-      (sum, { message }) => sum + Float32Array.BYTES_PER_ELEMENT * message.size,
-      0,
-    )
-    addBytes(this.sent, {
-      payload: payloadBytes,
-      framing: headerBytes + countChunkHeaderBytes(headerBytes + payloadBytes, this.chunkBytes),
-      control: 0,
-    })
-    for (const { kind, message } of arrays)
-      if (kind !== 'evaluation')
-        this.sentByKind[kind] += Float32Array.BYTES_PER_ELEMENT * message.size
+  /** Counts the bytes that the frame would have. Vectors for evaluations are never on a device. */
+  private sendOnDevice(recipients: readonly PeerId[], frame: RoundFrame): void {
+    let [payload, length] = [0, HEADER_BYTES]
+    for (const { kind, message } of frame.arrays) {
+      const bytes = countArrayBytes(message)
+      payload += bytes
+      length += ENTRY_BYTES + padToFourBytes(bytes)
+      if (kind !== 'evaluation') this.sentByKind[kind] += recipients.length * bytes
+    }
+    const framing = length - payload + countChunkHeaderBytes(length, this.chunkBytes)
+    for (const peer of recipients) {
+      addBytes(this.sent, { payload, framing, control: 0 })
+      this.handOverOnDevice(peer, frame)
+    }
   }
 
   private handOver(recipients: readonly PeerId[], message: ArrayBuffer): void {
@@ -83,7 +84,6 @@ export class Outbox {
     ownRank: number,
     arraysByRank: ReadonlyMap<number, FrameArray[]>,
     createFrame: (arrays: FrameArray[]) => Frame,
-    isCounted: boolean,
   ): void {
     const size = members.length
     const ranks = [...arraysByRank.keys()].sort(
@@ -93,7 +93,12 @@ export class Outbox {
       const recipients = ranks
         .filter((j) => arraysByRank.get(j) === frameArrays)
         .map((j) => members[j])
-      this.send(recipients, createFrame(frameArrays), isCounted)
+      this.send(recipients, createFrame(frameArrays))
     }
   }
+}
+
+function countArrayBytes(message: FrameArray['message']): number {
+  if (message.kind === 'device') return message.bytes
+  return message.kind === 'sum' ? 4 * message.size : chooseArrayCoding(message).bytes
 }

@@ -17,6 +17,8 @@ import { type Arrival, type FrameSlot, getSlot, Inbox } from './inbox.ts'
 /** Simulated workers of one process receive the same buffer, which is decoded only once. */
 const decodedFrameCache = new WeakMap<ArrayBuffer, DecodedFrame>()
 
+const NO_BYTES = new ArrayBuffer(0)
+
 interface PendingWait {
   slot: FrameSlot
   missingPeers: Set<PeerId>
@@ -79,7 +81,13 @@ export class Reception {
       decodedFrameCache.get(message) ?? decodeFrame(message, undefined, this.options.maxFrameBytes)
     this.decodeMs += performance.now() - startMs
     decodedFrameCache.set(message, decoded)
-    const reason = decoded.ok ? this.storeFrame({ from, frame: decoded.frame, message }) : 'corrupt'
+    if (decoded.ok) this.accept(from, decoded.frame, message)
+    else this.countDropped('corrupt')
+  }
+
+  /** @param message the frame's bytes, if it had any */
+  accept(from: PeerId, frame: Frame, message = NO_BYTES): void {
+    const reason = this.storeFrame({ from, frame, message })
     if (reason) {
       this.countDropped(reason)
       return

@@ -1,7 +1,13 @@
-import { roundAsReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { Guard } from './guard.ts'
-import { addressToEach, createDenseArray, expectLike, getDenseValues, type Round } from './round.ts'
+import {
+  addressToEach,
+  createDenseArray,
+  expectLike,
+  getDenseValues,
+  type Round,
+  roundAsReceived,
+} from './round.ts'
 
 /**
  * Computes the mean of dense arrays of D values over N workers by ring all-reduce. In N - 1 phases, partial sums of one chunk
@@ -68,10 +74,10 @@ export async function averageByRing(
     await passChunk(rank - phase, rank - phase - 1, addInto, phase + 2)
   // This worker now has one complete sum. It becomes the mean, rounded as the others will receive
   // it.
-  for (const { kind, message, float16 } of getChunk(rank + 1)) {
-    const sum = getDenseValues({ kind, message })
+  for (const array of getChunk(rank + 1)) {
+    const sum = getDenseValues(array)
     for (let k = 0; k < sum.length; k++) sum[k] /= size
-    sum.set(getDenseValues({ kind, message: roundAsReceived(message, float16) }))
+    sum.set(getDenseValues(roundAsReceived(array)))
   }
   // All-gather. The chunk that a mean replaces still holds a sum over phase + 1 workers.
   for (let phase = 0; phase < size - 1; phase++)

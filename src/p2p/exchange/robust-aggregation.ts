@@ -3,8 +3,8 @@
  * withstand that, as long as most workers are honest.
  */
 
-import type { Message } from '../../engine/index.ts'
-import { addMessage, mean } from './combine.ts'
+import { decodeMessage, type Message } from '../../engine/index.ts'
+import { addUpHere, mean } from './combine.ts'
 
 /**
  * Replacements for the plain mean, with which a minority of workers cannot move the result far,
@@ -60,7 +60,7 @@ export function averageRobustly(
   size: number,
   robustAggregation: RobustAggregator,
 ): Message {
-  const plainMean = mean(messages, size)
+  const plainMean = addUpHere(mean(messages, size))
   const vectors = messages.map((message) => alignValues(plainMean, message))
   const center = computeCenter(
     vectors,
@@ -213,8 +213,7 @@ function computeTrimmedMean(vectors: readonly Float32Array[], trimCount: number)
 /** Returns the message's values at the positions that `plainMean`, the mean of all messages, has. */
 function alignValues(plainMean: Message, message: Message): Float32Array {
   if (plainMean.kind === 'blocks' && message.kind === 'blocks') return message.values
-  const denseValues = new Float32Array(message.size)
-  addMessage(denseValues, message, 1)
+  const denseValues = decodeMessage(message)
   return plainMean.kind === 'sparse'
     ? Float32Array.from(plainMean.indices, (index) => denseValues[index])
     : denseValues

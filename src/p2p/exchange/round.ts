@@ -5,8 +5,8 @@
  */
 
 import { multiplyCodesBySign } from '../../engine/base/codes.ts'
-import { expandFactors } from '../../engine/base/factors.ts'
-import type { Message, VectorKind } from '../../engine/index.ts'
+import { decodeMessage, type Message, type VectorKind } from '../../engine/index.ts'
+import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'
 
@@ -42,11 +42,6 @@ export interface Phase {
     | null
   /** Called when everything has been sent. The wait for others begins when it resolves. */
   whenSent?(): Promise<void>
-  /**
-   * For a dry round (dry-round.ts), which sends placeholders instead of the real vectors: the
-   * frames whose bytes are counted instead.
-   */
-  countedAs?: readonly FrameArray[][]
 }
 
 /**
@@ -122,19 +117,23 @@ export function scaleArray({ message, ...array }: FrameArray, factor: number): F
     case 'byte':
     case 'sign':
       return { ...array, message: { ...message, scale: factor * message.scale } }
-    case 'low-rank':
-      return scaleArray(createDenseArray(array.kind, expandFactors(message)), factor)
     default:
-      message satisfies never
-      throw new Error('unreachable')
+      return scaleArray(createDenseArray(array.kind, decodeMessage(message)), factor)
   }
 }
 
+/** Returns the array as others will read it: with float16 values, if it is sent as such. */
+export function roundAsReceived(array: FrameArray): FrameArray {
+  if (!array.float16) return array
+  return createDenseArray(array.kind, fromFloat16(toFloat16(getDenseValues(array))))
+}
+
 /**
- * Returns the values of a dense message. Throws for other kinds, which an exchange of dense arrays
+ * Returns the values of a dense message or of a sum. Throws for other kinds, which an exchange of dense arrays
  * never accepts.
  */
-export function getDenseValues({ message }: FrameArray): Float32Array {
+export function getDenseValues({ message }: Pick<FrameArray, 'message'>): Float32Array {
+  if (message.kind === 'sum') return decodeMessage(message)
   if (message.kind !== 'dense') throw new TypeError(`expected a dense message, got ${message.kind}`)
   return message.values
 }
@@ -167,5 +166,5 @@ function matchesExpected(array: FrameArray, { kind, size, form }: ExpectedArray)
 function hasForm({ message, float16 = false }: FrameArray, form: ExpectedArray['form']): boolean {
   return form === 'message'
     ? !float16
-    : message.kind === 'dense' && float16 === (form === 'float16')
+    : ['dense', 'device', 'sum'].includes(message.kind) && float16 === (form === 'float16')
 }

@@ -5,10 +5,11 @@
  * their step counts.
  */
 
-import type { RoundTimes } from '../../engine/index.ts'
+import type { DeviceMessage, RoundTimes } from '../../engine/index.ts'
 import { type Frame, hashRunId, type RoundFrame, type SettleFrame } from '../wire/frame.ts'
 import { DEFAULT_FRAME_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
 import type { PeerId, Roster, Transport } from '../wire/types.ts'
+import { type DeviceLinks, listDeviceMessages } from './device-links.ts'
 import { createNotAMemberError, type DropReason, ExchangeError } from './exchange-errors.ts'
 import { listGatherSteps } from './gather.ts'
 import type { FrameSlot } from './inbox.ts'
@@ -23,6 +24,8 @@ export interface RoundsOptions {
   self: PeerId
   roster: Roster
   transport: Transport
+  /** Present if all workers compute on one device, where their messages can stay. */
+  deviceLinks?: DeviceLinks
   /** Returns the error with which a round is rejected when the roster changes. */
   createRosterChangedError(roster: number): Error
   /**
@@ -58,6 +61,8 @@ export class Rounds {
   /** The current call. `failure` is the reason why it must not continue. */
   private currentCall: { failure: Error | null } | null = null
   private endError: ExchangeError | null = null
+  /** What other workers have handed over on the device in this step. */
+  private readonly borrowedMessages: DeviceMessage[] = []
   private waitMs = 0
   private lastAwaitedRank: number | null = null
   private readonly waitedForMs = new Map<number, number>()
@@ -70,12 +75,14 @@ export class Rounds {
       self,
       roster,
       transport,
+      deviceLinks,
       maxStaleness = 0,
       maxFrameBytes = DEFAULT_FRAME_BYTES,
       onStalled,
     } = options
     this.runHash = hashRunId(options.run)
-    this.outbox = new Outbox(transport, maxFrameBytes, options.chunkBytes)
+    const handOver = (to: PeerId, frame: RoundFrame) => deviceLinks?.send(self, to, frame)
+    this.outbox = new Outbox(transport, handOver, maxFrameBytes, options.chunkBytes)
     this.reception = new Reception({
       self,
       run: this.runHash,
@@ -92,6 +99,9 @@ export class Rounds {
     if (this.rank < 0) throw createNotAMemberError(self, roster)
     transport.onMessage((from, message) => {
       if (!this.endError) this.reception.receive(from, message)
+    })
+    deviceLinks?.receivers.set(self, (from, frame) => {
+      if (!this.endError) this.reception.accept(from, frame)
     })
   }
 
@@ -191,6 +201,10 @@ export class Rounds {
     else this.interrupt(this.options.createRosterChangedError(roster.number))
   }
 
+  endStep(): void {
+    for (const message of this.borrowedMessages.splice(0)) message.release()
+  }
+
   /** Called when the worker pauses. Nobody may expect anything from it until its next call. */
   pause(): void {
     this.stallDetector?.pause()
@@ -245,28 +259,19 @@ export class Rounds {
       size,
       roster: roster.number,
       number: round,
-      exchange: async ({ send, from, expect, whenSent, countedAs }) => {
+      exchange: async ({ send, from, expect, whenSent }) => {
         throwIfInterrupted()
         const phase = phaseCount++
         const { members, number: rosterNumber } = roster
-        // With `countedAs`, the bytes of those arrays are counted in place of what is really sent.
-        const isCounted = countedAs === undefined
-        this.outbox.sendEach(
-          members,
-          rank,
-          send,
-          (arrays) => ({
-            type: 'round',
-            run,
-            roster: rosterNumber,
-            round,
-            phase,
-            operation,
-            arrays,
-          }),
-          isCounted,
-        )
-        for (const arrays of countedAs ?? []) this.outbox.countDense(arrays)
+        this.outbox.sendEach(members, rank, send, (arrays) => ({
+          type: 'round',
+          run,
+          roster: rosterNumber,
+          round,
+          phase,
+          operation,
+          arrays,
+        }))
         if (whenSent) {
           await whenSent()
           throwIfInterrupted()
@@ -283,6 +288,7 @@ export class Rounds {
           sources,
           fits,
         )
+        for (const { arrays } of frames) this.borrowedMessages.push(...listDeviceMessages(arrays))
         this.countWait(readWaitClockMs() - waitStartMs)
         throwIfInterrupted()
         return new Map(frames.map(({ arrays }, k) => [from[k], arrays]))

@@ -65,7 +65,6 @@ function takeSlice(values: Float32Array, sliceIndex: number, length: number): Fl
 
 const averageFloats = (parts: readonly FrameArray[]) =>
   getDenseValues({
-    kind: parts[0].kind,
     message: mean(
       parts.map(({ message }) => message),
       parts[0].message.size,

@@ -1,8 +1,9 @@
 /* Several workers that exchange over a network in memory, for tests of the exchange. */
 
 import type { RoundArray } from '../../engine/index.ts'
-import { Exchange } from '../exchange/exchange.ts'
+import { Exchange as PlainExchange } from '../exchange/exchange.ts'
 import type { ExchangeOptions } from '../exchange/exchange-options.ts'
+import { roundWeights } from '../exchange/gossip.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import { createMemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts'
 
@@ -28,6 +29,13 @@ export class InterruptedRound extends Error {
   readonly kind = 'roster-changed'
   constructor(readonly roster: number) {
     super(`view ${roster}`)
+  }
+}
+
+/** An exchange that can also mix arrays in one call. */
+export class Exchange extends PlainExchange {
+  async mix(arrays: RoundArray[]): Promise<void> {
+    await (await this.beginMix(arrays))()
   }
 }
 
@@ -139,11 +147,11 @@ export function createRandomPicker(seed: number): (count: number) => number {
 
 /** A second implementation of the same arithmetic: float32 after every addition, in rank order. */
 export function computeExpectedMix(matrix: number[][], vectors: number[][]): number[][] {
-  return matrix.map((row) =>
+  return matrix.map((row, rank) =>
     vectors[0].map((_, k) =>
-      row.reduce(
+      roundWeights(row, rank).reduce(
         (sum, weight, j) =>
-          weight === 0 ? sum : Math.fround(sum + weight * Math.fround(vectors[j][k])),
+          weight === 0 ? sum : Math.fround(sum + Math.fround(weight * Math.fround(vectors[j][k]))),
         0,
       ),
     ),

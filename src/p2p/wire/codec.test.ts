@@ -1,7 +1,8 @@
 import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Message } from '../../engine/index.ts'
-import { chooseArrayCoding, readMessage, roundAsReceived, writeMessage } from './codec.ts'
+import { roundAsReceived } from '../exchange/round.ts'
+import { chooseArrayCoding, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
 import { decodeFrame, encodeFrame, type FrameArray, type RoundFrame } from './frame.ts'
 import { MAX_ELEMENTS, padToFourBytes } from './frame-layout.ts'
@@ -25,6 +26,9 @@ function throughBytes(message: Message, float16 = false): Message | null {
   return readMessage(coding, message.size, buffer, 4)
 }
 
+const roundToFloat16 = (message: Message) =>
+  roundAsReceived({ kind: 'model', message, float16: true }).message
+
 describe('round trip', () => {
   test.each(MESSAGE_KINDS)(
     '%s: sizes from 1 to 5,000, from nothing to everything, bit for bit',
@@ -42,12 +46,10 @@ describe('round trip', () => {
   test('float16: the receiver gets what the sender predicts, and forwards it unchanged', async () => {
     await fc.assert(
       fc.property(arbitraryMessages('dense', 5_000), (message) => {
-        const received = roundAsReceived(message, true)
+        const received = roundToFloat16(message)
         const read = throughBytes(message, true)
         expect(read && toComparableBits(read)).toEqual(toComparableBits(received))
-        expect(toComparableBits(roundAsReceived(received, true))).toEqual(
-          toComparableBits(received),
-        )
+        expect(toComparableBits(roundToFloat16(received))).toEqual(toComparableBits(received))
       }),
       { numRuns: 200 },
     )
@@ -55,8 +57,7 @@ describe('round trip', () => {
 
   test('a scale is received as float32', () => {
     const message: Message = { kind: 'byte', size: 2, scale: 0.1, codes: Int8Array.of(1, 2) }
-    expect(throughBytes(message)).toEqual(roundAsReceived(message))
-    expect(roundAsReceived(message)).toEqual({ ...message, scale: Math.fround(0.1) })
+    expect(throughBytes(message)).toEqual({ ...message, scale: Math.fround(0.1) })
   })
 })
 

@@ -1,5 +1,5 @@
 /*
- * Encodes one array of a frame in as few bytes as possible, and decodes it. A `Message` here is a
+ * Encodes one array of a frame in as few bytes as possible, and decodes it. A `WireMessage` here is a
  * vector in one of six forms: dense; sparse (values with their positions); blocks (values in
  * ranges that `edges` delimit); byte (8-bit codes with a scale); sign (one bit each, with a
  * scale); or low-rank (factors of matrices). frame-layout.ts describes the bytes.
@@ -12,7 +12,7 @@ import {
   isCoded,
 } from '../../engine/base/codes.ts'
 import { countLowRankBytes } from '../../engine/base/low-rank.ts'
-import type { Message, QuantizedBits } from '../../engine/index.ts'
+import type { QuantizedBits, WireMessage } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import { type Codec, FrameError } from './frame-layout.ts'
 import { readLowRank, writeLowRank } from './low-rank.ts'
@@ -50,7 +50,7 @@ const UNUSED_BYTE_CODE = -128
  * Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the
  * message contradicts itself.
  */
-export function chooseArrayCoding(message: Message, float16 = false): ArrayCoding {
+export function chooseArrayCoding(message: WireMessage, float16 = false): ArrayCoding {
   const unquantizedCoding = chooseUnquantizedCoding(message, float16)
   // A message with `bits` and `codes` has quantized values, which replace the 4 bytes of each
   // float.
@@ -70,7 +70,7 @@ export function chooseArrayCoding(message: Message, float16 = false): ArrayCodin
   }
 }
 
-function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCoding {
+function chooseUnquantizedCoding(message: WireMessage, float16: boolean): ArrayCoding {
   const { size } = message
   switch (message.kind) {
     case 'dense':
@@ -136,7 +136,7 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
 
 /** Writes a message with its coding. The bytes from `start`, a multiple of four, must be zero. */
 export function writeMessage(
-  message: Message,
+  message: WireMessage,
   coding: ArrayCoding,
   buffer: ArrayBuffer,
   start: number,
@@ -197,7 +197,7 @@ export function readMessage(
   size: number,
   buffer: ArrayBuffer,
   start: number,
-): Message | null {
+): WireMessage | null {
   if (codec !== 'rice' && shift !== 0) return null
   if (bits && ['float16', 'byte', 'sign', 'low-rank'].includes(codec)) return null
   const viewCodes = (count: number) => new Uint8Array(buffer, start, countValueBytes(count, bits))
@@ -261,27 +261,6 @@ export function readMessage(
   }
 }
 
-/**
- * Returns the message as others will read it, with rounded scales and float16 values. Everything
- * else is shared with the original.
- */
-export function roundAsReceived(message: Message, float16 = false): Message {
-  switch (message.kind) {
-    case 'dense':
-      return float16 ? { ...message, values: fromFloat16(toFloat16(message.values)) } : message
-    case 'byte':
-    case 'sign':
-      return { ...message, scale: Math.fround(message.scale) }
-    case 'sparse':
-    case 'blocks':
-    case 'low-rank':
-      return message
-    default:
-      message satisfies never
-      return message
-  }
-}
-
 const createCoding = (codec: Codec, bytes: number): ArrayCoding => ({
   codec,
   shift: 0,
@@ -306,11 +285,11 @@ function isValidBitmap(bits: Uint8Array, size: number): boolean {
   )
 }
 
-function checkMessage(isConsistent: boolean, message: Message, finding: string): void {
+function checkMessage(isConsistent: boolean, message: WireMessage, finding: string): void {
   if (!isConsistent) throw createContradictionError(message, finding)
 }
 
-function createContradictionError({ kind, size }: Message, finding: string): FrameError {
+function createContradictionError({ kind, size }: WireMessage, finding: string): FrameError {
   return new FrameError(
     'message',
     `a ${kind} message for ${size} elements has ${finding}; it contradicts itself and was not sent`,

@@ -5,7 +5,7 @@
  */
 
 import { isQuantizedBits } from '../../engine/base/codes.ts'
-import type { Message, VectorKind } from '../../engine/index.ts'
+import type { Message, VectorKind, WireMessage } from '../../engine/index.ts'
 import { type ArrayCoding, chooseArrayCoding, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
 import {
@@ -86,7 +86,9 @@ export function hashRunId(runId: string): number {
  * contradicts itself.
  */
 export const computeFrameBytes = (arrays: readonly FrameArray[]): number =>
-  sumFrameBytes(arrays.map(({ message, float16 }) => chooseArrayCoding(message, float16)))
+  sumFrameBytes(
+    arrays.map(({ message, float16 }) => chooseArrayCoding(requireBytes(message), float16)),
+  )
 
 const sumFrameBytes = (codings: readonly ArrayCoding[]) =>
   codings.reduce(
@@ -100,7 +102,9 @@ const sumFrameBytes = (codings: readonly ArrayCoding[]) =>
  */
 export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): ArrayBuffer {
   const arrays = frame.type === 'round' ? frame.arrays : []
-  const codings = arrays.map(({ message, float16 }) => chooseArrayCoding(message, float16))
+  const codings = arrays.map(({ message, float16 }) =>
+    chooseArrayCoding(requireBytes(message), float16),
+  )
   const length = sumFrameBytes(codings)
   if (length > maxBytes)
     throw new FrameError(
@@ -141,7 +145,7 @@ export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): Array
     )
     view.setUint32(entryOffset + ENTRY_OFFSETS.valueCount, coding.valueCount, true)
     view.setUint32(entryOffset + ENTRY_OFFSETS.bytes, coding.bytes, true)
-    writeMessage(message, coding, buffer, dataOffset)
+    writeMessage(requireBytes(message), coding, buffer, dataOffset)
     dataOffset += padToFourBytes(coding.bytes)
   })
   view.setUint32(CHECKSUM_OFFSET, computeChecksum(buffer), true)
@@ -250,6 +254,11 @@ function decodeArrays(
     dataOffset += padToFourBytes(bytes)
   }
   return dataOffset === buffer.byteLength ? arrays : 'arrays'
+}
+
+function requireBytes(message: Message): WireMessage {
+  if (message.kind !== 'device' && message.kind !== 'sum') return message
+  throw new FrameError('message', `a ${message.kind} message has no bytes yet; read it first`)
 }
 
 function computeChecksum(buffer: ArrayBuffer): number {

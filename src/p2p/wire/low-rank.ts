@@ -1,11 +1,11 @@
 /* The bytes of a low-rank message: the shape of each tensor, then the codes of both factors. */
 
 import { countValueBytes } from '../../engine/base/codes.ts'
-import type { FactoredShape } from '../../engine/base/factors.ts'
 import {
   countFactorValues,
   countLowRankBytes,
   createLowRankMessage,
+  type FactoredShape,
   LEFT_BITS,
   MAX_RANK,
   SHAPE_BYTES,

@@ -2,10 +2,11 @@ import * as fc from 'fast-check'
 import { uniformFloat64 } from 'pure-rand/distribution/uniformFloat64'
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
 import { countFactorValues, createLowRankMessage, MAX_RANK } from '../../engine/base/low-rank.ts'
-import type { MessageKind } from '../../engine/base/message.ts'
 import { quantizeValues } from '../../engine/compression/quantizer.ts'
-import type { Message } from '../../engine/index.ts'
+import type { WireMessage as Message } from '../../engine/index.ts'
 import { countBlockElements } from './codec.ts'
+
+type MessageKind = Message['kind']
 
 /**
  * Returns a small random number generator for one case, so that thousands of choices shrink as one

@@ -3,13 +3,14 @@
  *
  *     F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2
  *
- * It shares no vectors, messages or exchange code with training, so it also serves as a reference
+ * It shares no float32 arithmetic, codec or exchange with training, so it also serves as a reference
  * for testing the algorithms. In an exchange, `inputs[i][v][d]` is coordinate d of the v-th vector
  * that worker i contributes.
  */
 
 import {
   type AlgorithmParts,
+  createFloat64VectorSpace,
   createRuleAlgorithm,
   Memory,
   type Message,
@@ -55,15 +56,10 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
   const network = new SimulatedNetwork(trial)
   const dimension = trial.initial.length
   const workers = trial.problem.minimizer.map((_, rank) => {
-    const memory = new Memory({
-      size: dimension,
-      zeros: () => new Float64Vector(dimension) as unknown as Vector,
-    })
-    const model = memory.vector('model')
-    const values = getValues(model)
-    values.splice(0, dimension, ...trial.initial)
+    const memory = new Memory(createFloat64VectorSpace(dimension))
+    const model = memory.vector('model').write(asArray(trial.initial))
     const compressor: AlgorithmParts['compressor'] = {
-      compress: async (v) => toMessage(trial.compress([...getValues(v)])),
+      compress: async (v) => toMessage(trial.compress(await readValues(v))),
     }
     return {
       model,
@@ -83,7 +79,7 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
     )
     states.push({
       step: step + 1,
-      x: workers.map(({ model }) => [...getValues(model)]),
+      x: await Promise.all(workers.map(({ model }) => readValues(model))),
       sentScalars: network.sentScalars,
     })
   }
@@ -116,11 +112,10 @@ class SimulatedNetwork {
       async gradient(point) {
         const curvature = problem.curvature[rank]
         const minimizer = problem.minimizer[rank]
-        const gradient = new Float64Vector(dimension)
-        gradient.values = getValues(point).map(
+        const gradient = (await readValues(point)).map(
           (p, d) => curvature[d] * (p - minimizer[d]) + weightDecay * p,
         )
-        return gradient as unknown as Vector
+        return point.space.allocate().write(asArray(gradient))
       },
       mix: (vectors) => {
         const countScalars = (inputs: Matrix[]) =>
@@ -162,10 +157,13 @@ class SimulatedNetwork {
     countScalars: CountScalars,
   ): Promise<void> {
     const vectors = Object.values(vectorsByName) as Vector[]
-    const rows = await this.exchange(rank, vectors.map(getValues), combine, countScalars)
-    vectors.forEach((vector, i) => {
-      getValues(vector).splice(0, this.trial.initial.length, ...rows[i])
-    })
+    const rows = await this.exchange(
+      rank,
+      await Promise.all(vectors.map(readValues)),
+      combine,
+      countScalars,
+    )
+    for (const [i, vector] of vectors.entries()) vector.write(asArray(rows[i]))
   }
 
   /** Gossips with the mixing matrix of this round, and advances to the next round. */
@@ -231,45 +229,16 @@ const averageInputs = (inputs: Matrix[], overSenders = false): Matrix[] => {
 /** Counts a value and an index for each entry that is not zero. */
 const countSparseScalars = (rows: Matrix) => 2 * rows.flat().filter((value) => value !== 0).length
 
-/** Wraps values as a message, without rounding them to float32. */
-const toMessage = (values: number[]) =>
-  ({ kind: 'dense', size: values.length, values }) as unknown as Message
-const getValues = (vectorOrMessage: Vector | Message) =>
-  (vectorOrMessage as unknown as { values: number[] }).values
+/** The float64 device takes any array of numbers, and does not round it. */
+const asArray = (values: number[]) => values as unknown as Float32Array
 
-/** Implements the vector operations that rules need, in float64. */
-class Float64Vector {
-  values: number[]
+const toMessage = (values: number[]): Message => ({
+  kind: 'dense',
+  size: values.length,
+  values: asArray(values),
+})
 
-  constructor(readonly size: number) {
-    this.values = new Array<number>(size).fill(0)
-  }
+const readValues = async (vector: Vector) => [...(await vector.read())]
 
-  scale(a: number): this {
-    return this.mapInPlace((value) => a * value)
-  }
-
-  add(a: number, w: Vector): this {
-    const values = getValues(w)
-    return this.mapInPlace((value, d) => value + a * values[d])
-  }
-
-  addMessage(a: number, message: Message): this {
-    const values = getValues(message)
-    return this.mapInPlace((value, d) => value + a * values[d])
-  }
-
-  set(w: Vector): this {
-    const values = getValues(w)
-    return this.mapInPlace((_, d) => values[d])
-  }
-
-  zero(): this {
-    return this.mapInPlace(() => 0)
-  }
-
-  private mapInPlace(f: (value: number, d: number) => number): this {
-    for (let d = 0; d < this.size; d++) this.values[d] = f(this.values[d], d)
-    return this
-  }
-}
+/** All messages of a trial come from `toMessage`. */
+const getValues = (message: Message) => ('values' in message ? [...message.values] : [])

@@ -8,8 +8,8 @@
 
 import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
+import { createQuantizer } from '../../compression/identity.ts'
 import type { CompressorConfig } from '../../compression/index.ts'
-import { createQuantizer } from '../../compression/quantizer.ts'
 import type { Compressor } from '../../compression/types.ts'
 import type {
   Algorithm,

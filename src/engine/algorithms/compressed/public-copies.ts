@@ -5,7 +5,13 @@
  */
 
 import type { Memory } from '../../base/memory.ts'
-import { countScalars, type Message, type VectorKind } from '../../base/message.ts'
+import {
+  countScalars,
+  type Message,
+  readMessage,
+  type VectorKind,
+  type WireMessage,
+} from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import type { StepContext } from '../types.ts'
 
@@ -96,7 +102,7 @@ export function createSeparateCopies(
   const copiesByRank = new Map<number, Vector>()
   const incrementLog = memory.value(`increments${nameSuffix}`, {
     /** the latest increments, as long as together they are shorter than h */
-    recent: [] as Message[],
+    recent: [] as WireMessage[],
     /** the number of increments that this worker has made */
     made: 0,
     /** for each rank, how many of these increments it has received */
@@ -113,7 +119,7 @@ export function createSeparateCopies(
   )
     incrementLog.value.recent = []
 
-  const recordIncrement = (increment: Message) => {
+  const recordIncrement = (increment: WireMessage) => {
     const { recent } = incrementLog.value
     incrementLog.value.made++
     recent.push(increment)
@@ -131,9 +137,9 @@ export function createSeparateCopies(
     ownCopy,
     async gossip(x, gamma, increment, context, kind) {
       ownCopy.addMessage(1, increment)
-      recordIncrement(increment)
+      recordIncrement(await readMessage(increment))
       const { recent, made: incrementCount, known: receivedCounts } = incrementLog.value
-      const messages = new Map<number, Message[]>()
+      const messages = new Map<number, WireMessage[]>()
       for (const rank of context.neighbors()) {
         const missedCount = incrementCount - (receivedCounts[rank] ?? 0)
         messages.set(

@@ -107,7 +107,7 @@ export function createRuleAlgorithm(program: Program, parts: AlgorithmParts): Al
         )
         return gradient
       case 'optimize':
-        await takeMuonStep?.(vectors[operation.model], vectors[operation.direction], context)
+        takeMuonStep?.(vectors[operation.model], vectors[operation.direction], context)
         return gradient
       case 'exchange': {
         const { method, vectors: sentIndices, messages: transfers } = operation

@@ -5,7 +5,9 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import type { Message } from '../../base/message.ts'
 import { randomStream } from '../../base/random.ts'
 import type { Vector, VectorSpace } from '../../base/vector.ts'
-import { createPlainVectorSpace } from '../plain/vector.ts'
+import { viewAsMessage } from '../../compression/device-message.ts'
+import { addRatio, addSquare } from '../../optimizers/adam.ts'
+import { createPlainVectorSpace } from '../plain/device.ts'
 import type { Backend } from '../types.ts'
 import { expectClose } from './float64.fixture.ts'
 import { getTargetBackend, type Target } from './target.fixture.ts'
@@ -71,7 +73,7 @@ function operationOf(size: number): fc.Arbitrary<VectorOperation> {
   const operation = fc.oneof(
     on(number, (a, v) => v.scale(a)),
     on(fc.tuple(number, fc.nat(size - 1)), ([a, start], v) =>
-      v.scalePart(a, start, Math.ceil((size - start) / 2)),
+      v.part(start, Math.ceil((size - start) / 2)).scale(a),
     ),
     on(number, (a, v, w) => v.add(a, w)),
     on(number, (a, v) => v.add(a, v).scale(0.5)),
@@ -83,6 +85,13 @@ function operationOf(size: number): fc.Arbitrary<VectorOperation> {
     on(fc.constant(null), (_, v, w) => v.set(w)),
     on(fc.constant(null), (_, v) => v.set(v)),
     on(fc.constant(null), (_, v) => v.zero()),
+    on(fc.tuple(number, fc.array(messageOf(size), { maxLength: 3 })), ([weight, messages], v) => {
+      const terms = [viewAsMessage(v), ...messages].map((message) => ({ weight, message }))
+      v.setMessage({ kind: 'sum', size, terms, divisor: terms.length })
+    }),
+    on(fc.constantFrom('norm', 'sum of magnitudes', 'largest magnitude'), (reduction, v, w) =>
+      w.reduce(reduction, v.part(size - 1, 1)).scale(1 / size),
+    ),
     on(floats(size), (values, v) => v.write(values)),
   )
   return on(fc.tuple(operation, fc.boolean()), ([apply, swapped], v, w) =>
@@ -126,8 +135,8 @@ export async function adapt(
   for (const gradient of gradients) {
     g.write(gradient)
     mean.scale(0.9).add(0.1, g)
-    squares.scale(0.99).addSquare(0.01, g)
-    v.addRatio(-0.3, mean, squares, epsilon)
+    squares.assign(addSquare, squares, g, 0.99, 0.01)
+    v.assign(addRatio, v, -0.3, mean, squares, epsilon)
   }
   const values = await v.read()
   for (const vector of [v, g, mean, squares]) vector.dispose()
@@ -173,25 +182,21 @@ export function describeVectorContract({ name: target }: Target): void {
         { seed: 1, numRuns: 60, endOnFailure: true },
       ))
 
-    it.for([1, 127, 130, 70_001])(
-      'sketch %i values as plain vectors do',
-      async (size, { skip }) => {
-        const random = randomStream(size)
-        const values = Float32Array.from({ length: size }, () => random.integer(19) - 9)
-        const [found, expected] = await Promise.all(
-          [backend, { vectors: createPlainVectorSpace }].map(async (of) => {
-            const [v, out] = [of.vectors(size).zeros(), of.vectors(300).zeros()]
-            skip(!v.sketchInto, 'this backend has no sketches')
-            v.write(values)
-            for (const seed of [5, -2_000_000_001]) v.sketchInto?.(out, 128, seed)
-            return out.read().finally(() => [v, out].map((one) => one.dispose()))
-          }),
-        )
-        expect(found).toEqual(expected)
-      },
-    )
+    it.for([1, 127, 130, 70_001])('sketch %i values as plain vectors do', async (size) => {
+      const random = randomStream(size)
+      const values = Float32Array.from({ length: size }, () => random.integer(19) - 9)
+      const [found, expected] = await Promise.all(
+        [backend, { vectors: createPlainVectorSpace }].map(async (of) => {
+          const [v, out] = [of.vectors(size).zeros(), of.vectors(300).zeros()]
+          v.write(values)
+          for (const seed of [5, -2_000_000_001]) v.sketch(seed, out.part(128, 128))
+          return out.read().finally(() => [v, out].map((one) => one.dispose()))
+        }),
+      )
+      expect(found).toEqual(expected)
+    })
 
-    it('return the same samples and entries above a threshold as plain vectors', () => {
+    it('find the same largest entries as plain vectors', () => {
       const cases = fc.record({
         // There are only a few different values, so that some are equal and some are zero.
         values: fc.array(fc.constantFrom(0, -0, 1, -1, 0.5, -2, 3), {
@@ -199,26 +204,23 @@ export function describeVectorContract({ name: target }: Target): void {
           maxLength: 300,
           size: 'max',
         }),
-        threshold: fc.constantFrom(0, 0.5, 1, 2, 3, 4),
+        share: fc.constantFrom(0, 0.1, 0.5, 1),
         most: fc.constantFrom(0, 1, 30, 300),
         start: fc.nat(299),
         stride: fc.integer({ min: 1, max: 7 }),
       })
       return fc.assert(
-        fc.property(cases, async ({ values, threshold, most, start, stride }) => {
+        fc.property(cases, async ({ values, share, most, start, stride }) => {
           const [found, expected] = await Promise.all(
             [backend.vectors(values.length), createPlainVectorSpace(values.length)].map(
               async (space) => {
                 const v = space.zeros()
                 v.write(Float32Array.from(values))
-                const results = {
-                  sample: await v.sample(
-                    start % values.length,
-                    stride,
-                    Math.ceil(values.length / stride),
-                  ),
-                  reaching: await v.findLargeEntries(threshold, most),
-                }
+                const count = Math.ceil(values.length / stride)
+                const results = await v.findLargest({
+                  ...{ start: start % values.length, stride, count },
+                  ...{ rank: Math.max(1, Math.round(share * count)), maxCount: most },
+                })
                 v.dispose()
                 return results
               },
@@ -227,6 +229,36 @@ export function describeVectorContract({ name: target }: Target): void {
           expect(found).toEqual(expected)
         }),
         { seed: 1, numRuns: 60, endOnFailure: true },
+      )
+    })
+
+    it('multiply matrices of any size and layout as plain vectors do', () => {
+      const side = fc.constantFrom(1, 3, 16, 21, 130)
+      const layout = fc.record({ offset: fc.nat(5), isTransposed: fc.boolean() })
+      const products = fc.record({
+        rows: side,
+        columns: side,
+        depth: side,
+        out: layout,
+        a: layout,
+        b: layout,
+      })
+      return fc.assert(
+        fc.property(products, fc.constantFrom(0, 0.5), async (product, addendFactor) => {
+          const size = 130 * 130 + 5
+          const [found, expected] = await Promise.all(
+            [backend.vectors(size), createPlainVectorSpace(size)].map((space) => {
+              const random = randomStream(1, 'products')
+              const [out, a, b] = [0, 1, 2].map(() =>
+                space.keep(space.allocate().write(noise(random, size))),
+              )
+              out.multiply(a, b, [{ ...product, factor: 2 }], { scale: -0.3, addendFactor })
+              return out.read().finally(() => space.dispose())
+            }),
+          )
+          expectClose(found, expected, 'out', { terms: product.depth })
+        }),
+        { seed: 1, numRuns: 30, endOnFailure: true },
       )
     })
 
@@ -298,10 +330,7 @@ export function describeVectorContract({ name: target }: Target): void {
       read[1] = 9
       expect([...(await v.read())]).toEqual([1, 2])
       expect(() => v.add(1, backend.vectors(3).zeros())).toThrow('2 and 3')
-      expect(() => v.addSquare(1, backend.vectors(3).zeros())).toThrow('2 and 3')
-      expect(() =>
-        v.addRatio(1, backend.vectors(2).zeros(), backend.vectors(3).zeros(), 1),
-      ).toThrow('2 and 3')
+      expect(() => v.assign(addSquare, v, backend.vectors(3).zeros(), 1, 1)).toThrow('2 and 3')
       expect(() => v.set(backend.vectors(3).zeros())).toThrow('2 and 3')
       expect(() => v.write(new Float32Array(3))).toThrow('2')
       expect(() =>

@@ -2,10 +2,10 @@ import type { NetworkPlan } from '../../plan/compile.ts'
 import { PlanCache } from '../plans.ts'
 import type { Backend, BackendChoice, BackendName } from '../types.ts'
 import { type CpuPlan, compileForCpu } from './compiled.ts'
+import { createSimdVectorSpace } from './device.ts'
 import { type Heap, openHeap } from './heap.ts'
 import { Helper } from './helpers.ts'
 import { createSimdRunner } from './runner.ts'
-import { createSimdVectorSpace } from './vector.ts'
 
 /**
  * Starts the compiled engine on the CPU. @throws LabError `backend` if its kernels cannot be loaded

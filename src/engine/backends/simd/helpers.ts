@@ -5,16 +5,17 @@
 
 import { type Remote, transfer, wrap } from 'comlink'
 import { logIgnored } from '../../base/debug-log.ts'
+import type { Vector } from '../../base/vector.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
 import { type BatchPart, sliceBatch } from '../parts.ts'
 import { PlanCache } from '../plans.ts'
 import type { BackendName, ThreadPort } from '../types.ts'
 import { compileForCpu } from './compiled.ts'
+import { copyValues, getAddress } from './device.ts'
 import { openHeap } from './heap.ts'
 import { PartComputer } from './part-computer.ts'
 import { computeLayer, type LayerHelper, type LayerJob } from './shared-layers.ts'
-import { SimdVector } from './vector.ts'
 
 type PartPurpose = 'gradient' | 'evaluation' | 'logits'
 
@@ -107,7 +108,7 @@ export function delegateParts(
   helpers: readonly Helper[],
   purpose: PartPurpose,
   model: Model,
-  { parameters, state }: { parameters: SimdVector; state: Float32Array | null },
+  { parameters, state }: { parameters: Vector; state: Float32Array | null },
   batch: Batch,
   parts: BatchPart[],
 ): (Promise<PartResult | null> | null)[] {
@@ -124,7 +125,7 @@ export function delegateParts(
     const partResults = helpers[thread - 1].computeParts(
       purpose,
       model,
-      { parameters: parameters.copy(), state },
+      { parameters: copyValues(parameters), state },
       helperParts,
     )
     for (let i = first; i < end; i++)
@@ -151,8 +152,8 @@ export async function createHelperFunctions(backend: BackendName): Promise<Helpe
     const model = typeof modelOrIndex === 'number' ? models[modelOrIndex] : modelOrIndex
     const computer = computersByModel.get(model) ?? new PartComputer(model, heap, plans)
     computersByModel.set(model, computer)
-    const weights = new SimdVector(model.size, heap)
-    const gradient = purpose === 'gradient' ? new SimdVector(model.size, heap) : null
+    const weights = computer.space.zeros()
+    const gradient = purpose === 'gradient' ? computer.space.zeros() : null
     try {
       weights.write(parameters)
       const partResults: PartResult[] = []
@@ -161,9 +162,9 @@ export async function createHelperFunctions(backend: BackendName): Promise<Helpe
         partResults.push(
           gradient
             ? {
-                results: await computer.computeGradient(weights, part, gradient.address),
-                gradient: gradient.copy(),
-                state: computer.state?.copy() ?? null,
+                results: await computer.computeGradient(weights, part, getAddress(gradient)),
+                gradient: copyValues(gradient),
+                state: computer.copyState(),
               }
             : {
                 results: await (purpose === 'logits'

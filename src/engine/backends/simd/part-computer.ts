@@ -2,6 +2,7 @@
  * Runs a model's compiled plans on one part of a batch (../parts.ts), on this thread.
  */
 
+import type { Vector, VectorSpace } from '../../base/vector.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
 import type { Mode, Model } from '../../models/types.ts'
@@ -12,17 +13,18 @@ import { EVALUATION_PART_SIZE } from '../parts.ts'
 import { countExamples, getDropoutSeeds, type PlanCache } from '../plans.ts'
 import type { PausedPass } from '../types.ts'
 import type { CpuPlan } from './compiled.ts'
+import { copyValues, createSimdVectorSpace, getAddress } from './device.ts'
 import type { Heap } from './heap.ts'
 import { type LayerHelper, SharedLayers } from './shared-layers.ts'
-import { SimdVector } from './vector.ts'
 
 /**
  * Computes gradients, logits and evaluations of one model. There is one compiled plan for each
  * purpose and batch size.
  */
 export class PartComputer {
+  readonly space: VectorSpace
   /** BatchNorm's running statistics and the whitening filters; null if the model has neither. */
-  readonly state: SimdVector | null
+  readonly state: Vector | null
   private readonly sharedLayers: SharedLayers
 
   constructor(
@@ -32,7 +34,8 @@ export class PartComputer {
   ) {
     plans.addUser(model)
     this.sharedLayers = new SharedLayers(heap)
-    this.state = model.stateSize > 0 ? new SimdVector(model.stateSize, heap) : null
+    this.space = createSimdVectorSpace(model.size, heap)
+    this.state = model.stateSize > 0 ? this.space.zeros(model.stateSize) : null
     this.state?.write(initialState(model))
   }
 
@@ -41,7 +44,7 @@ export class PartComputer {
    * @returns the plan's results
    */
   async computeGradient(
-    parameters: SimdVector,
+    parameters: Vector,
     part: Batch,
     gradientAddress: number,
     helpers: readonly LayerHelper[] = [],
@@ -51,7 +54,7 @@ export class PartComputer {
     })
     while (cpuPlan.pendingRun) await cpuPlan.pendingRun
     if (helpers.length > 0) {
-      const stateBefore = this.state?.copy()
+      const stateBefore = this.copyState()
       const { steps, addresses } = this.loadBatch(cpuPlan, parameters, part, gradientAddress)
       cpuPlan.pendingRun = this.sharedLayers.run(
         { layout: cpuPlan.layout, steps },
@@ -70,11 +73,7 @@ export class PartComputer {
     return this.readResults(cpuPlan, part.labels.length)
   }
 
-  async logits(
-    parameters: SimdVector,
-    part: Batch,
-    mode: Mode,
-  ): Promise<Float32Array<ArrayBuffer>> {
+  async logits(parameters: Vector, part: Batch, mode: Mode): Promise<Float32Array<ArrayBuffer>> {
     const cpuPlan = await this.plans.get(this.model, countExamples(this.model, part), 'logits', {
       mode,
     })
@@ -88,7 +87,7 @@ export class PartComputer {
    * the plan's memory, so this one saves its live values at each pause, and restores them when it
    * continues.
    */
-  beginPass(parameters: SimdVector, part: Batch): PausedPass {
+  beginPass(parameters: Vector, part: Batch): PausedPass {
     let nextIndex = 0
     let savedValues = new Map<Region, Float32Array>()
     return async (batchNormMeanOffset) => {
@@ -109,7 +108,7 @@ export class PartComputer {
   }
 
   /** Evaluates at most EVALUATION_PART_SIZE images. @returns the plan's results */
-  async evaluate(parameters: SimdVector, part: Batch): Promise<Float32Array<ArrayBuffer>> {
+  async evaluate(parameters: Vector, part: Batch): Promise<Float32Array<ArrayBuffer>> {
     const cpuPlan = await this.plans.get(this.model, EVALUATION_PART_SIZE, 'evaluation', {
       mode: part.mode,
     })
@@ -117,9 +116,13 @@ export class PartComputer {
     return this.readResults(cpuPlan, part.labels.length)
   }
 
-  run(cpuPlan: CpuPlan, parameters: SimdVector, batch: Batch, gradientAddress = 0): void {
+  run(cpuPlan: CpuPlan, parameters: Vector, batch: Batch, gradientAddress = 0): void {
     const { steps, addresses } = this.loadBatch(cpuPlan, parameters, batch, gradientAddress)
     for (const step of steps) step.run(addresses)
+  }
+
+  copyState(): Float32Array<ArrayBuffer> | null {
+    return this.state && copyValues(this.state)
   }
 
   dispose(): void {
@@ -130,7 +133,7 @@ export class PartComputer {
   /** Writes a batch into the plan's memory, and returns the steps to run with their addresses. */
   private loadBatch(
     { layout, plan, scratchAddress, steps }: CpuPlan,
-    parameters: SimdVector,
+    parameters: Vector,
     batch: Batch,
     gradientAddress: number,
   ) {
@@ -155,9 +158,9 @@ export class PartComputer {
       heap.floats(layout.table, images.table.length).set(images.table)
     }
     const addresses = {
-      parameters: parameters.address,
+      parameters: getAddress(parameters),
       gradient: gradientAddress,
-      state: this.state?.address ?? 0,
+      state: this.state ? getAddress(this.state) : 0,
       scratch: scratchAddress,
     }
     // The first step creates normalized images from stored ones.

@@ -17,6 +17,7 @@ import {
 } from '../step-profile.ts'
 import type { BackendChoice } from '../types.ts'
 import { openHeapAndPlans } from './backend.ts'
+import { getAddress } from './device.ts'
 import type { Heap } from './heap.ts'
 import { createSimdRunner } from './runner.ts'
 
@@ -47,11 +48,10 @@ export async function profileStep(
     countExamples(model, batch),
     'gradient',
   )
-  const getAddress = (vector: unknown) => (vector as { address: number } | null)?.address ?? 0
   const addresses = {
     parameters: getAddress(x),
     gradient: getAddress(gradient),
-    state: getAddress(state),
+    state: state ? getAddress(state) : 0,
     scratch: scratchAddress,
   }
 

@@ -3,6 +3,7 @@
  * threads compute some of them, and combines the results in a fixed order.
  */
 
+import type { Vector } from '../../base/vector.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
 import { RESULTS_PER_PREDICTION } from '../../plan/compile.ts'
@@ -10,10 +11,10 @@ import { EVALUATION_PART_SIZE, sliceBatch, splitForEvaluation, splitForGradient 
 import { countExamples, type PlanCache, parseResults } from '../plans.ts'
 import type { ModelRunner } from '../types.ts'
 import type { CpuPlan } from './compiled.ts'
+import { getAddress } from './device.ts'
 import type { Heap } from './heap.ts'
 import { delegateParts, type Helper } from './helpers.ts'
 import { PartComputer } from './part-computer.ts'
-import { createSimdVectorSpace, SimdVector } from './vector.ts'
 
 /**
  * Number of images whose logits are computed at once. Filters are prepared again for each part, so
@@ -37,7 +38,7 @@ export function createSimdRunner(
    */
   async function runForwardInParts(
     purpose: 'evaluation' | 'logits',
-    parameters: SimdVector,
+    parameters: Vector,
     batch: Batch,
   ): Promise<Float32Array> {
     const parts = splitForEvaluation(
@@ -51,7 +52,7 @@ export function createSimdRunner(
       getHelpers(),
       purpose,
       model,
-      { parameters, state: computer.state?.copy() ?? null },
+      { parameters, state: computer.copyState() },
       batch,
       parts,
     )
@@ -69,22 +70,22 @@ export function createSimdRunner(
 
   return {
     model,
-    space: createSimdVectorSpace(model.size, heap),
+    space: computer.space,
     state: computer.state,
 
     async gradient(parameters, batch, into) {
       const results = await computeGradientInParts(
-        { model, heap, computer, helpers: getHelpers() },
-        parameters as SimdVector,
+        { model, computer, helpers: getHelpers() },
+        parameters,
         batch,
-        into as SimdVector,
+        into,
       )
       lastLoss = parseResults(results).lossSum / batch.labels.length
     },
 
     async imageGradient(parameters, batch, into) {
       const compiled = await plans.get(model, countExamples(model, batch), 'image-gradient')
-      computer.run(compiled, parameters as SimdVector, batch, (into as SimdVector).address)
+      computer.run(compiled, parameters, batch, getAddress(into))
       const region = compiled.plan.imageGradient
       if (!region) throw new Error(`${model.name} has no layer that tells a gradient to its images`)
       return heap.floats(compiled.layout.addressOf(region), region.size).slice()
@@ -96,14 +97,14 @@ export function createSimdRunner(
     evaluationBatch: 32,
 
     evaluate: async (parameters, batch) =>
-      parseResults(await runForwardInParts('evaluation', parameters as SimdVector, batch)),
+      parseResults(await runForwardInParts('evaluation', parameters, batch)),
 
     logits: (parameters, batch, mode) =>
       mode === 'evaluation' && countExamples(model, batch) > LOGITS_PART_SIZE
-        ? runForwardInParts('logits', parameters as SimdVector, batch)
-        : computer.logits(parameters as SimdVector, batch, mode),
+        ? runForwardInParts('logits', parameters, batch)
+        : computer.logits(parameters, batch, mode),
 
-    beginPass: (parameters, batch) => computer.beginPass(parameters as SimdVector, batch),
+    beginPass: (parameters, batch) => computer.beginPass(parameters, batch),
 
     async prepare(batchSize) {
       const partSizes = new Set(splitForGradient(model, batchSize).map(({ count }) => count))
@@ -118,7 +119,6 @@ export function createSimdRunner(
 
 interface GradientContext {
   model: Model
-  heap: Heap
   computer: PartComputer
   helpers: readonly Helper[]
 }
@@ -128,10 +128,10 @@ interface GradientContext {
  * @returns the plan's results for all images
  */
 async function computeGradientInParts(
-  { model, heap, computer, helpers }: GradientContext,
-  parameters: SimdVector,
+  { model, computer, helpers }: GradientContext,
+  parameters: Vector,
   batch: Batch,
-  gradientSum: SimdVector,
+  gradientSum: Vector,
 ): Promise<Float32Array> {
   const exampleCount = countExamples(model, batch)
   const parts = splitForGradient(model, exampleCount, batch.mode !== undefined)
@@ -140,12 +140,12 @@ async function computeGradientInParts(
     return computer.computeGradient(
       parameters,
       batch,
-      gradientSum.address,
+      getAddress(gradientSum),
       model.batchNormScope ? helpers : [],
     )
   const resultsPerExample = RESULTS_PER_PREDICTION * model.positions
   const results = new Float32Array(resultsPerExample * exampleCount)
-  const stateBefore = computer.state?.copy() ?? null
+  const stateBefore = computer.copyState()
   const stateAfter = stateBefore?.slice()
   const delegatedResults = delegateParts(
     helpers,
@@ -155,7 +155,7 @@ async function computeGradientInParts(
     batch,
     parts,
   )
-  const partGradient = new SimdVector(model.size, heap)
+  const partGradient = computer.space.zeros()
   for (const [i, part] of parts.entries()) {
     const gradient = i === 0 ? gradientSum : partGradient
     const helperResult = await delegatedResults[i]
@@ -165,7 +165,7 @@ async function computeGradientInParts(
         (await computer.computeGradient(
           parameters,
           sliceBatch(model, batch, part),
-          gradient.address,
+          getAddress(gradient),
         )),
       resultsPerExample * part.first,
     )
@@ -174,7 +174,7 @@ async function computeGradientInParts(
     if (i > 0) gradientSum.add(part.count / exampleCount, partGradient)
     else gradientSum.scale(part.count / exampleCount)
     // Each part's change of the running statistics is weighted by the same share.
-    const partState = helperResult ? helperResult.state : computer.state?.copy()
+    const partState = helperResult ? helperResult.state : computer.copyState()
     if (stateBefore && stateAfter && partState)
       for (let k = 0; k < stateAfter.length; k++)
         stateAfter[k] += (part.count / exampleCount) * (partState[k] - stateBefore[k])

@@ -2,11 +2,10 @@ import * as tf from '@tensorflow/tfjs'
 import { setWasmPaths } from '@tensorflow/tfjs-backend-wasm'
 import { LabError } from '../../base/errors.ts'
 import { inBrowser } from '../../base/runtime.ts'
+import { createPlainVectorSpace } from '../plain/device.ts'
 import type { Backend, BackendChoice } from '../types.ts'
 import { createTfjsRunner } from './runner.ts'
-import { createTfjsVectorSpace } from './vector.ts'
 import { registerConvGradients } from './wasm-conv-gradients.ts'
-import { registerVectorSlice } from './wasm-slice.ts'
 
 /** Starts tfjs on the chosen device. @throws LabError `backend` if the device is not available */
 export async function openTfjsBackend(choice: BackendChoice): Promise<Backend> {
@@ -14,7 +13,6 @@ export async function openTfjsBackend(choice: BackendChoice): Promise<Backend> {
   if (choice.name === 'wasm') {
     if (inBrowser()) setWasmPaths((await import('./wasm-urls.ts')).wasmUrls)
     registerConvGradients()
-    registerVectorSlice()
   }
   let hasStarted = false
   let cause: unknown
@@ -33,7 +31,7 @@ export async function openTfjsBackend(choice: BackendChoice): Promise<Backend> {
     )
   return {
     choice,
-    vectors: createTfjsVectorSpace,
+    vectors: createPlainVectorSpace,
     runner: createTfjsRunner,
     usable: () => true,
     allocations: () => tf.memory().numTensors,

@@ -5,33 +5,32 @@
  */
 
 import * as tf from '@tensorflow/tfjs'
+import type { Span } from '../../base/device.ts'
+import { computeMean } from '../../base/sums.ts'
 import type { Vector } from '../../base/vector.ts'
 import { type Batch, normalizeImages } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
 import type { Base, Mode, Model, StateSlot } from '../../models/types.ts'
 import { acquireBaseWeights, unpackBaseWeights } from '../base-weights.ts'
 import { PartwiseGradient } from '../partwise-gradient.ts'
+import { createPlainVectorSpace, plainDevice } from '../plain/device.ts'
 import { countExamples } from '../plans.ts'
 import type { EvaluationResult, ModelRunner } from '../types.ts'
 import type { LayerContext } from './layer-parts.ts'
 import { applyLayer } from './layers.ts'
-import { createTfjsVectorSpace, TfjsVector } from './vector.ts'
 
 /**
  * Computes loss and gradient of a model with tfjs operations and automatic differentiation. It runs
  * on any device, and the other backends are compared with it.
  */
 export function createTfjsRunner(model: Model): ModelRunner {
-  const state = model.stateSize > 0 ? new TfjsVector(model.stateSize) : null
+  const space = createPlainVectorSpace(model.size)
+  const state = model.stateSize > 0 ? space.zeros(model.stateSize) : null
   state?.write(initialState(model))
   const frozenWeights = model.base && acquireBaseTensors(model.base)
-  const space = createTfjsVectorSpace(model.size)
-  const partwiseGradient = new PartwiseGradient(
-    { model, space, state },
-    () => new TfjsVector(model.stateSize),
-  )
+  const partwiseGradient = new PartwiseGradient({ model, space, state })
   /** The loss of each part of the last gradient's batch. */
-  let losses: tf.Scalar[] = []
+  let losses: number[] = []
 
   const forward = (
     parameters: tf.Tensor[],
@@ -42,19 +41,19 @@ export function createTfjsRunner(model: Model): ModelRunner {
     runForward(model, [...parameters, ...(frozenWeights?.copy ?? [])], batch, {
       mode,
       seeds: batch.seeds,
-      state: ({ offset, size }) => tf.slice((state as TfjsVector).tensor, offset, size),
+      state: (slot) => tf.tensor1d(copyPart(state as Vector, slot)),
       replaceState,
     })
 
   /** Writes the gradient of a batch, and changes the state. @returns the loss */
-  function computeGradient(parameterVector: Vector, batch: Batch, into: Vector): tf.Scalar {
-    const newState = new Map<string, tf.Tensor1D>()
+  async function computeGradient(parameterVector: Vector, batch: Batch, into: Vector) {
+    const newState = new Map<StateSlot, tf.Tensor1D>()
     let loss: tf.Scalar | undefined
     const gradient = tf.tidy(() => {
       const meanLoss = (...parameters: tf.Tensor[]) => {
         const logits = flattenPredictions(
-          forward(parameters, batch, batch.mode ?? 'training', ({ name }, values) =>
-            newState.set(name, tf.keep(values)),
+          forward(parameters, batch, batch.mode ?? 'training', (slot, values) =>
+            newState.set(slot, tf.keep(values)),
           ),
         )
         loss = tf.keep(tf.mean(computeLosses(model, logits, batch)) as tf.Scalar)
@@ -66,13 +65,15 @@ export function createTfjsRunner(model: Model): ModelRunner {
           .map((grad) => grad.flatten()),
       )
     })
-    ;(into as TfjsVector).adopt(gradient)
-    const readNewState = ({ name, offset, size }: StateSlot) =>
-      newState.get(name) ?? tf.slice((state as TfjsVector).tensor, offset, size)
-    if (newState.size > 0)
-      state?.adopt(tf.tidy(() => tf.concat1d(model.state.map(readNewState) as tf.Tensor1D[])))
-    tf.dispose([...newState.values()])
-    return loss as tf.Scalar
+    const results = [loss as tf.Scalar, gradient, ...newState.values()]
+    const [[lossValue], gradientValues, ...slotValues] = await Promise.all(
+      results.map((result) => result.data<'float32'>()),
+    )
+    into.write(gradientValues)
+    for (const [k, { offset, size }] of [...newState.keys()].entries())
+      state?.part(offset, size).write(slotValues[k])
+    tf.dispose(results)
+    return lossValue
   }
 
   return {
@@ -81,10 +82,9 @@ export function createTfjsRunner(model: Model): ModelRunner {
     state,
 
     async gradient(parameterVector, batch, into) {
-      for (const loss of losses) loss.dispose()
       losses = []
       await partwiseGradient.compute(batch, into, async (part, partGradient) => {
-        losses.push(computeGradient(parameterVector, part, partGradient))
+        losses.push(await computeGradient(parameterVector, part, partGradient))
       })
     },
 
@@ -92,8 +92,7 @@ export function createTfjsRunner(model: Model): ModelRunner {
 
     async loss() {
       if (losses.length === 0) throw new Error('there is a loss only after a gradient')
-      const values = await Promise.all(losses.map((loss) => loss.data()))
-      return values.reduce((sum, [loss]) => sum + loss / values.length, 0)
+      return computeMean(losses)
     },
 
     evaluationBatch: 32,
@@ -131,7 +130,6 @@ export function createTfjsRunner(model: Model): ModelRunner {
     prepare: async () => null,
 
     dispose() {
-      for (const loss of losses) loss.dispose()
       partwiseGradient.dispose()
       frozenWeights?.release()
       state?.dispose()
@@ -182,13 +180,13 @@ function toImageTensor(batch: Batch, model: Model): tf.Tensor4D {
   )
 }
 
-/** Returns the parameters as tensors, which are parts of the flat vector. */
-function splitIntoTensors(model: Model, parameterVector: Vector): tf.Tensor[] {
-  const flat = (parameterVector as TfjsVector).tensor
-  return model.parameters.map(({ offset, size, shape }) =>
-    tf.slice(flat, offset, size).reshape(shape),
-  )
-}
+/** tfjs may keep the array that it gets, so it must get a copy. */
+const copyPart = (vector: Vector, { offset, size }: { offset: number; size: number }) =>
+  plainDevice.view(vector.part(offset, size) as Span<Float32Array>).slice()
+
+/** Returns the parameters as tensors. */
+const splitIntoTensors = (model: Model, parameterVector: Vector): tf.Tensor[] =>
+  model.parameters.map((tensor) => tf.tensor(copyPart(parameterVector, tensor), tensor.shape))
 
 /** Returns logits as [predictions, classes]. */
 const flattenPredictions = (logits: tf.Tensor) =>

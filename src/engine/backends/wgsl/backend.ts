@@ -5,6 +5,7 @@
  */
 
 import { getErrorMessage, LabError } from '../../base/errors.ts'
+import { VectorSpace } from '../../base/vector.ts'
 import type { Model } from '../../models/types.ts'
 import { compilePlan, type NetworkPlan } from '../../plan/compile.ts'
 import { Deadline } from '../deadline.ts'
@@ -21,9 +22,8 @@ import { runSelfTest, type TestedPlan } from './self-test.ts'
 import { generateShader } from './shader.ts'
 import { getDefaultVariants, getTiles, type KernelVariants, readDeviceLimits } from './tiles.ts'
 import { StepBatcher } from './training-steps.ts'
-import { VectorKernels } from './vectors/kernels.ts'
+import { GpuDevice } from './vectors/device.ts'
 import { findVectorFault } from './vectors/self-test.ts'
-import { GpuVector } from './vectors/vector.ts'
 
 /**
  * Starts the backend with untuned kernels, as `wgsl` or `wgsl-f16`.
@@ -72,7 +72,7 @@ export class Gpu {
     readonly name: WgslName,
     readonly commands: Commands,
     readonly pipelines: Pipelines,
-    readonly vectors: VectorKernels,
+    readonly vectors: GpuDevice,
     /** Some drivers compile a shader only when it first runs, which is in a self-test. */
     private readonly testDeadline: Deadline,
   ) {}
@@ -88,7 +88,7 @@ export class Gpu {
         usesFloat16 ? name : 'wgsl',
         commands,
         pipelines,
-        await VectorKernels.compile(commands, pipelines),
+        await GpuDevice.open(commands, pipelines),
         new Deadline(timeoutMs && SELF_TEST_TIMEOUT_FACTOR * timeoutMs),
       )
     } catch (error) {
@@ -107,7 +107,7 @@ export class Gpu {
     const parts = this.createRunnerParts(kernels, tuningResults)
     return {
       choice,
-      vectors: (size) => ({ size, zeros: () => new GpuVector(size, vectors) }),
+      vectors: (size) => new VectorSpace(vectors, size),
       runner: (model, workerCount) => createWgslRunner(model, parts, workerCount),
       usable: () => commands.usable,
       allocations: () => commands.bufferCount,

@@ -99,6 +99,8 @@ export class Commands {
   /** where results are collected, because their size is not known before the submission */
   private readonly results: GPUBuffer
   private readBack = createReadBack()
+  /** The number of calls of `submit`, each of which sends off all results recorded before it. */
+  private readBackCount = 0
   private buffersToDestroy: GPUBuffer[] = []
   private readonly idleStagingBuffers = new Map<number, GPUBuffer[]>()
   /** results that are still to come */
@@ -110,6 +112,8 @@ export class Commands {
   areKernelsToBlame = false
   /** Whether to call `nudgeUntil` while a result is awaited. Autotuning decides it. */
   isNudging = false
+  /** Records the operations on vectors that are still being collected (vectors/schedule.ts). */
+  beforeSubmit = () => {}
 
   constructor(readonly device: GPUDevice) {
     device.addEventListener('uncapturederror', ({ error }) => {
@@ -179,7 +183,7 @@ export class Commands {
    */
   countFlops(flops: number): void {
     this.flops += flops
-    if (this.flops >= MAX_FLOPS_PER_SUBMISSION) this.submit()
+    if (this.flops >= MAX_FLOPS_PER_SUBMISSION) this.submitWork()
   }
 
   copy(from: BufferPosition, to: BufferPosition, bytes: number): void {
@@ -192,10 +196,6 @@ export class Commands {
     )
   }
 
-  clear(buffer: GPUBuffer): void {
-    this.getEncoderOutsidePass().clearBuffer(buffer)
-  }
-
   /**
    * Reserves room for this many bytes, a multiple of 4 and at most `MAX_UPLOAD_BYTES`. Earlier
    * reservations may be submitted first.
@@ -203,8 +203,8 @@ export class Commands {
   reserveUpload(bytes: number): Upload {
     if (bytes > MAX_UPLOAD_BYTES)
       throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${MAX_UPLOAD_BYTES}`)
-    if (this.passes >= MAX_PASSES_PER_SUBMISSION) this.submit()
-    if (this.uploadedBytes + bytes > UPLOAD_BUFFER_BYTES) this.submit()
+    if (this.passes >= MAX_PASSES_PER_SUBMISSION) this.submitWork()
+    if (this.uploadedBytes + bytes > UPLOAD_BUFFER_BYTES) this.submitWork()
     const offset = this.uploadedBytes
     this.uploadedBytes =
       Math.ceil((offset + bytes) / UNIFORM_ALIGNMENT_BYTES) * UNIFORM_ALIGNMENT_BYTES
@@ -249,7 +249,7 @@ export class Commands {
   readLater(from: BufferPosition, bytes: number): PendingRead {
     const size = Math.ceil(bytes / 4) * 4
     if (this.readBack.bytes + size > RESULTS_BUFFER_BYTES) this.endReadBack()
-    const { readBack, submitCount } = this
+    const { readBack, readBackCount } = this
     const result = { offset: readBack.bytes, bytes, values: new ArrayBuffer(0) }
     readBack.results.add(result)
     readBack.bytes += size
@@ -259,8 +259,8 @@ export class Commands {
       read: async () => {
         // If the copy is not submitted yet, other workers of this thread get a chance to add their
         // reads to the same submission.
-        if (this.submitCount === submitCount) await yieldToMessages()
-        if (this.submitCount === submitCount) this.submit()
+        if (this.readBackCount === readBackCount) await yieldToMessages()
+        if (this.readBackCount === readBackCount) this.submit()
         readBack.arrival ??= this.fetchResults(readBack)
         await readBack.arrival
         return result.values
@@ -282,9 +282,17 @@ export class Commands {
       : null
   }
 
+  /** Submits everything recorded so far, with one read-back for all results. */
   submit(): void {
-    if (!this.encoder) return
+    this.beforeSubmit()
     this.endReadBack()
+    this.readBackCount++
+    this.submitWork()
+  }
+
+  /** Gives the GPU what is recorded. Results stay there, so that they share the next read-back. */
+  private submitWork(): void {
+    if (!this.encoder) return
     this.endPass()
     if (this.uploadedBytes > 0)
       this.device.queue.writeBuffer(this.uploads, 0, this.hostUploads, 0, this.uploadedBytes)

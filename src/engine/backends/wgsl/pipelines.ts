@@ -22,6 +22,7 @@ export interface Shader {
 /** A cache of compute pipelines, so that each shader is compiled once. */
 export class Pipelines {
   private readonly byCode = new Map<string, Promise<Pipeline>>()
+  private readonly finishedByCode = new Map<string, Pipeline>()
   private readonly layouts = new Map<string, GPUBindGroupLayout>()
 
   constructor(
@@ -46,21 +47,39 @@ export class Pipelines {
     return pipeline
   }
 
-  private async compile(shader: Shader): Promise<Pipeline> {
-    const { device } = this
+  /** Does not wait for the compiler. The GPU does, and a fault makes the device unusable. */
+  getAtOnce(shader: Shader): Pipeline {
+    let pipeline = this.finishedByCode.get(shader.code)
+    if (!pipeline) {
+      const { layout, description } = this.describe(shader)
+      pipeline = { layout, pipeline: this.device.createComputePipeline(description) }
+      this.finishedByCode.set(shader.code, pipeline)
+    }
+    return pipeline
+  }
+
+  private describe(shader: Shader) {
     const { name: label, code } = shader
-    // An uncaptured error would make the device count as broken, although other kernels may work.
-    device.pushErrorScope('validation')
     const layout = this.getLayout(shader)
-    const module = device.createShaderModule({ code, label })
+    const module = this.device.createShaderModule({ code, label })
     const description = {
       label,
-      layout: device.createPipelineLayout({ bindGroupLayouts: [layout] }),
+      layout: this.device.createPipelineLayout({ bindGroupLayouts: [layout] }),
       compute: { module, entryPoint: 'main' },
     }
+    return { layout, module, description }
+  }
+
+  private async compile(shader: Shader): Promise<Pipeline> {
+    const { device } = this
+    // An uncaptured error would make the device count as broken, although other kernels may work.
+    device.pushErrorScope('validation')
+    const { layout, module, description } = this.describe(shader)
     device.popErrorScope().catch(logIgnored('backend', 'closing an error scope'))
     try {
-      return { pipeline: await device.createComputePipelineAsync(description), layout }
+      const pipeline = { pipeline: await device.createComputePipelineAsync(description), layout }
+      this.finishedByCode.set(shader.code, pipeline)
+      return pipeline
     } catch (cause) {
       const [firstError] = (await module.getCompilationInfo()).messages.filter(
         ({ type }) => type === 'error',
@@ -70,7 +89,7 @@ export class Pipelines {
       ).split('\n')
       throw new LabError(
         'backend',
-        `backend: the kernel "${label}" does not compile on this device: ${details}`,
+        `backend: the kernel "${shader.name}" does not compile on this device: ${details}`,
         { cause },
       )
     }

@@ -4,7 +4,7 @@
  */
 
 import { getErrorMessage } from '../../base/errors.ts'
-import type { Vector } from '../../base/vector.ts'
+import { type Vector, VectorSpace } from '../../base/vector.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
 import type { Mode, Model } from '../../models/types.ts'
@@ -18,13 +18,12 @@ import type { GpuPlan } from './compiled.ts'
 import { measureMoments } from './moments.ts'
 import type { TestedPlan } from './self-test.ts'
 import { recordNetworks, recordResultsRead, type StepBatcher } from './training-steps.ts'
-import type { VectorKernels } from './vectors/kernels.ts'
-import { GpuVector } from './vectors/vector.ts'
+import type { GpuDevice } from './vectors/device.ts'
 
 export interface WgslRunnerParts {
   commands: Commands
   plans: PlanCache<GpuPlan & { steps: StepBatcher }>
-  vectors: VectorKernels
+  vectors: GpuDevice
   /**
    * Runs the self-test of a plan, unless its shaders have had it.
    * @throws LabError `backend` if it fails
@@ -62,7 +61,8 @@ export function createWgslRunner(
     findMaxBatchForBinding(model),
   )
   plans.addUser(model)
-  const state = model.stateSize > 0 ? new GpuVector(model.stateSize, vectors) : null
+  const space = new VectorSpace(vectors, model.size)
+  const state = model.stateSize > 0 ? space.allocate(model.stateSize) : null
   state?.write(initialState(model))
   /** the results of the last gradient, in parts */
   let pendingResults: PendingRead[] = []
@@ -93,13 +93,9 @@ export function createWgslRunner(
     }
   }
   const record = (gpuPlan: GpuPlan, parameters: Vector, batch: Batch) =>
-    recordNetworks(commands, gpuPlan, [{ parameters: parameters as GpuVector, state, batch }])
+    recordNetworks(commands, gpuPlan, [{ parameters, state, batch }])
 
-  const space = { size: model.size, zeros: () => new GpuVector(model.size, vectors) }
-  const partwiseGradient = new PartwiseGradient(
-    { model, space, state },
-    () => new GpuVector(model.stateSize, vectors),
-  )
+  const partwiseGradient = new PartwiseGradient({ model, space, state })
 
   return {
     model,
@@ -117,8 +113,8 @@ export function createWgslRunner(
         )
         pendingResults.push(
           await stepBatcher.record({
-            parameters: parameters as GpuVector,
-            gradient: partGradient as GpuVector,
+            parameters,
+            gradient: partGradient,
             state,
             batch: part,
             hasWorkerLeft: () => isDisposed,
@@ -158,12 +154,7 @@ export function createWgslRunner(
 
     async measureMoments(parameters, batch, meanOffset) {
       const gpuPlan = await compile(countExamples(model, batch), 'calibration')
-      return measureMoments(
-        commands,
-        gpuPlan,
-        { parameters: parameters as GpuVector, state, batch },
-        meanOffset,
-      )
+      return measureMoments(commands, gpuPlan, { parameters, state, batch }, meanOffset)
     },
 
     async prepare(batch, { evaluated = batch, frozenMode, onProgress } = {}) {

@@ -6,6 +6,7 @@
  */
 
 import { computeProduct, euclideanNorm, relativeError } from '../../base/sums.ts'
+import { VectorSpace } from '../../base/vector.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/writer.ts'
@@ -22,8 +23,7 @@ import type { Backend, EvaluationResult, ModelRunner, SelfTest, WgslName } from 
 import type { GpuPlan } from './compiled.ts'
 import type { KernelMemory } from './kernel.ts'
 import { recordNetworks, recordResultsRead } from './training-steps.ts'
-import type { VectorKernels } from './vectors/kernels.ts'
-import { GpuVector } from './vectors/vector.ts'
+import type { GpuDevice } from './vectors/device.ts'
 
 /** The errors that rounding explains in the results of a backend. */
 interface Tolerances {
@@ -108,7 +108,7 @@ interface Outcome extends Partial<Pick<EvaluationResult, 'predictions' | 'probab
 /** Resolves with the largest errors of any network, or with a sentence about what is wrong. */
 export async function runSelfTest(
   backend: WgslName,
-  vectorKernels: VectorKernels,
+  vectors: GpuDevice,
   testedPlan: TestedPlan,
 ): Promise<SelfTest | string> {
   const { plan, networks } = testedPlan.compiled
@@ -125,7 +125,7 @@ export async function runSelfTest(
       for (const network of untestedNetworks)
         trials[network] = await createTrial(testedPlan, cpuRunner, network, firstSeed + network)
       const [gpuOutcomes, gpuMs] = await measureTime(() =>
-        computeOnGpu(vectorKernels, testedPlan, trials),
+        computeOnGpu(vectors, testedPlan, trials),
       )
       for (const network of untestedNetworks) {
         const [trial, gpuOutcome] = [trials[network], gpuOutcomes[network]]
@@ -224,18 +224,15 @@ const updatesRunningStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'
   purpose === 'gradient' && !toFrozenMode(mode)
 
 async function computeOnGpu(
-  vectorKernels: VectorKernels,
+  vectors: GpuDevice,
   testedPlan: TestedPlan,
   trials: readonly Trial[],
 ): Promise<Outcome[]> {
   const { compiled, purpose } = testedPlan
-  const { commands } = vectorKernels
+  const { commands } = vectors
   const { model, logits, batch: count } = compiled.plan
-  const upload = (values: Float32Array) => {
-    const vector = new GpuVector(values.length, vectorKernels)
-    vector.write(values)
-    return vector
-  }
+  const upload = (values: Float32Array) =>
+    new VectorSpace(vectors, values.length).allocate().write(values)
   const inputs = trials.map(({ parameters, state, batch }) => ({
     parameters: upload(parameters),
     state: state.length > 0 ? upload(state) : null,

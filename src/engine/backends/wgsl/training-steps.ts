@@ -5,25 +5,27 @@
  * submission.
  */
 
+import type { Vector } from '../../base/vector.ts'
 import { yieldToMessages } from '../../base/yield.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import { RESULTS_PER_PREDICTION } from '../../plan/compile.ts'
 import { getDropoutSeeds } from '../plans.ts'
-import type { BufferPosition, Commands, PendingRead } from './commands.ts'
+import type { Commands, PendingRead } from './commands.ts'
 import type { GpuPlan } from './compiled.ts'
+import { locateVector } from './vectors/device.ts'
 
-/** What a network gets: a batch, and where its parameters and its state are. */
+/** What a network gets: a batch, its parameters and its state. */
 export interface NetworkInput {
-  parameters: BufferPosition
+  parameters: Vector
   /** null for a model without state */
-  state: BufferPosition | null
+  state: Vector | null
   batch: Batch
 }
 
 /** A training step of one worker. It updates the state. */
 export interface TrainingStep extends NetworkInput {
   /** where to write the gradient */
-  gradient: BufferPosition
+  gradient: Vector
   /** whether the worker has left meanwhile, and its buffers are destroyed */
   hasWorkerLeft(): boolean
 }
@@ -95,8 +97,9 @@ export class StepBatcher {
       recordNetworks(commands, gpuPlan, steps)
       const { size, stateSize } = gpuPlan.plan.model
       steps.forEach(({ gradient, state }, network) => {
-        commands.copy(gpuPlan.locate('gradient', network), gradient, size * 4)
-        if (state) commands.copy(gpuPlan.locate('state', network), state, stateSize * 4)
+        commands.copy(gpuPlan.locate('gradient', network), locateVector(gradient), size * 4)
+        if (state)
+          commands.copy(gpuPlan.locate('state', network), locateVector(state), stateSize * 4)
       })
       liveSteps.forEach(({ step, resolve }, network) => {
         resolve(recordResultsRead(commands, gpuPlan, step.batch, network))
@@ -116,8 +119,8 @@ export function recordNetworks(
   const { size, stateSize } = plan.model
   inputs.forEach(({ parameters, state, batch }, network) => {
     const { images, labels, targets } = batch
-    commands.copy(parameters, locate('parameters', network), size * 4)
-    if (state) commands.copy(state, locate('state', network), stateSize * 4)
+    commands.copy(locateVector(parameters), locate('parameters', network), size * 4)
+    if (state) commands.copy(locateVector(state), locate('state', network), stateSize * 4)
     commands.write(targets?.slice() ?? Uint32Array.from(labels), locate('labels', network))
     const seeds = getDropoutSeeds(plan, batch)
     if (seeds) commands.write(seeds, locate('seeds', network))

@@ -9,7 +9,8 @@ import {
   compressors,
   computeMedian,
   createCompressor,
-  forEachValue,
+  listEntries,
+  readMessage,
 } from '../../../engine/index.ts'
 
 /** The measurements of one compressor. */
@@ -61,20 +62,21 @@ export async function benchCompressors(
       seed: 1,
       worker: 0,
     })
+    const compress = async (step: number) =>
+      readMessage(await compressor.compress(vector, step)).finally(() => vector.space.endStep())
     const timesMs: number[] = []
     let step = 0
-    for (; step < WARM_UP_STEPS; step++) await compressor.compress(vector, step)
+    for (; step < WARM_UP_STEPS; step++) await compress(step)
     const heapBefore = process.memoryUsage()
-    await compressor.compress(vector, step++)
+    await compress(step++)
     const heapAfter = process.memoryUsage()
     const endMs = performance.now() + seconds * 1000
     while (performance.now() < endMs) {
       const startMs = performance.now()
-      await compressor.compress(vector, step++)
+      await compress(step++)
       timesMs.push(performance.now() - startMs)
     }
-    let entries = 0
-    forEachValue(await compressor.compress(vector, step), () => entries++)
+    const entries = listEntries(await compress(step))?.indices.length ?? VECTOR_SIZE
     timesMs.sort((a, b) => a - b)
     rows.push({
       compressor: id,

@@ -267,7 +267,7 @@ async function measureMemoryBandwidth(backend: Backend): Promise<number> {
     const start = performance.now()
     for (let i = 0; i < repetitions; i++) v.add(0.5, w)
     // Reading one value waits until the device has finished.
-    await v.sample(0, 1, 1)
+    await v.part(0, 1).read()
     return performance.now() - start
   }
   try {

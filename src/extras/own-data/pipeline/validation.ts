@@ -130,7 +130,7 @@ async function trainAndMeasureErrors(
       gradient.add(weightDecay, parameters)
       // Tensors whose learning-rate multiplier is 0 are frozen.
       for (const { rate, offset, size } of model.parameters)
-        if (rate === 0) gradient.scalePart(0, offset, size)
+        if (rate === 0) gradient.part(offset, size).zero()
       parameters.add(-learningRate * (1 - step / STEPS), momentum.scale(MOMENTUM).add(1, gradient))
     }
     const outputs = await classify(

@@ -1,4 +1,4 @@
-// Element-wise arithmetic on two vectors, from which models/activations.ts composes its functions, and
+// Element-wise arithmetic on two vectors, from which activations and the formulas of vectors are composed, and
 // arithmetic with a vector that is repeated for each row.
 //
 // Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
@@ -48,6 +48,23 @@ export function overRoot(a: usize, b: usize, y: usize, count: i32): void {
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
     storeLanes(y + at, f32x4.div(v128.load(a + at), f32x4.sqrt(v128.load(b + at))), count - i)
+  }
+}
+
+/** Computes y = sqrt(a). */
+export function root(a: usize, _: usize, y: usize, count: i32): void {
+  for (let i = 0; i < count; i += 4) {
+    const at = (<usize>i) << 2
+    storeLanes(y + at, f32x4.sqrt(v128.load(a + at)), count - i)
+  }
+}
+
+/** Computes y = b where a is finite, and 0 elsewhere. */
+export function ifFinite(a: usize, b: usize, y: usize, count: i32): void {
+  for (let i = 0; i < count; i += 4) {
+    const at = (<usize>i) << 2
+    const mask = f32x4.le(f32x4.abs(v128.load(a + at)), f32x4.splat(f32.MAX_VALUE))
+    storeLanes(y + at, v128.and(mask, v128.load(b + at)), count - i)
   }
 }
 

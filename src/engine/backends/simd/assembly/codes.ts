@@ -26,8 +26,8 @@ function joinAsFloats(low: v128, high: v128): v128 {
   return v128.shuffle<f64>(f32x4.demote_f64x2_zero(low), f32x4.demote_f64x2_zero(high), 0, 2)
 }
 
-/** Writes the codes of v to `headers` and `codes`, which must have room for a whole last group. */
-export function quantize(v: usize, count: i32, bits: i32, headers: usize, codes: usize): void {
+/** Writes the codes of v to `headers` and `codes`, which must have room for a whole last group. No scale is below `minScale`. */
+export function quantize(v: usize, count: i32, bits: i32, minScale: f32, headers: usize, codes: usize): void {
   for (let first = 0; first < count; first += GROUP_SIZE) {
     let values = v + 4 * <usize>first
     const size = min(GROUP_SIZE, count - first)
@@ -36,7 +36,7 @@ export function quantize(v: usize, count: i32, bits: i32, headers: usize, codes:
       memory.copy(paddedGroup, values, 4 * size)
       values = paddedGroup
     }
-    if (bits > 2) roundUniformly(values, bits, headers, codes)
+    if (bits > 2) roundUniformly(values, bits, minScale, headers, codes)
     else roundToLevels(values, size, bits, headers, codes)
     headers += bits === 1 ? 2 : 4
     codes += 8 * bits
@@ -51,9 +51,9 @@ function roundTwoCodes(values: v128, scale: v128, steps: v128): v128 {
 }
 
 /** Codes a group in uniform steps of its largest magnitude. */
-function roundUniformly(values: usize, bits: i32, header: usize, codes: usize): void {
+function roundUniformly(values: usize, bits: i32, minScale: f32, header: usize, codes: usize): void {
   // Magnitudes are compared as integers, which keeps their order and makes NaN the largest.
-  let largest = i32x4.splat(0)
+  let largest = f32x4.abs(f32x4.splat(minScale))
   for (let k = 0; k < GROUP_SIZE; k += 4) largest = i32x4.max_s(largest, f32x4.abs(v128.load(values + 4 * k)))
   largest = i32x4.max_s(largest, upperHalf(largest))
   store<i32>(header, max(i32x4.extract_lane(largest, 0), i32x4.extract_lane(largest, 1)))
@@ -124,8 +124,8 @@ function roundToLevels(values: usize, size: i32, bits: i32, header: usize, codes
   if (bits === 1) store<u64>(codes, signs)
 }
 
-/** Decodes `count` values into v. It may write up to three floats beyond them. */
-export function dequantize(v: usize, count: i32, bits: i32, headers: usize, codes: usize): void {
+/** Adds a times the `count` values that the codes stand for to v. */
+export function addCodes(v: usize, a: f32, count: i32, bits: i32, headers: usize, codes: usize): void {
   // Multiplying by these powers of two moves each of four codes to the top of its lane.
   const shifts = i32x4(1 << (32 - bits), 1 << (32 - 2 * bits), 1 << (32 - 3 * bits), 1 << (32 - 4 * bits))
   const steps: f64 = largestCode(bits)
@@ -138,28 +138,18 @@ export function dequantize(v: usize, count: i32, bits: i32, headers: usize, code
     for (let k = first; k < min(count, first + GROUP_SIZE); k += 4) {
       const at = codes + ((k * bits) >>> 3)
       const top = i32x4.mul(i32x4.splat(load<i32>(at) >>> ((k * bits) & 7)), shifts)
+      let values: v128
       if (bits <= 2) {
         const sign = v128.and(i32x4.shl(top, bits - 1), i32x4.splat(i32.MIN_VALUE))
-        v128.store(v + 4 * <usize>k, v128.xor(v128.bitselect(high, low, i32x4.shr_s(top, 31)), sign))
-        continue
+        values = v128.xor(v128.bitselect(high, low, i32x4.shr_s(top, 31)), sign)
+      } else {
+        const integers = bits === 16 ? v128.load16x4_s(at) : i32x4.shr_s(top, 32 - bits)
+        const lower = f64x2.mul(unit, f64x2.convert_low_i32x4_s(integers))
+        values = joinAsFloats(lower, f64x2.mul(unit, f64x2.convert_low_i32x4_s(upperHalf(integers))))
       }
-      const integers = bits === 16 ? v128.load16x4_s(at) : i32x4.shr_s(top, 32 - bits)
-      const lower = f64x2.mul(unit, f64x2.convert_low_i32x4_s(integers))
-      const upper = f64x2.mul(unit, f64x2.convert_low_i32x4_s(upperHalf(integers)))
-      v128.store(v + 4 * <usize>k, joinAsFloats(lower, upper))
+      const sums = v + 4 * <usize>k
+      storeLanes(sums, f32x4.add(v128.load(sums), f32x4.mul(f32x4.splat(a), values)), count - k)
     }
     headers += bits === 1 ? 2 : 4
-  }
-}
-
-/** Computes v = v + a w with one rounding, as a round of gossip does. */
-export function addInDoubles(v: usize, a: f64, w: usize, count: i32): void {
-  const factor = f64x2.splat(a)
-  for (let i = 0; i < count; i += 4) {
-    const sums = v128.load(v + 4 * <usize>i)
-    const addend = v128.load(w + 4 * <usize>i)
-    const lower = f64x2.add(f64x2.promote_low_f32x4(sums), f64x2.mul(factor, f64x2.promote_low_f32x4(addend)))
-    const upper = f64x2.add(f64x2.promote_low_f32x4(upperHalf(sums)), f64x2.mul(factor, f64x2.promote_low_f32x4(upperHalf(addend))))
-    storeLanes(v + 4 * <usize>i, joinAsFloats(lower, upper), count - i)
   }
 }

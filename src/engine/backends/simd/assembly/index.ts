@@ -1,9 +1,22 @@
 // The CPU kernels, in AssemblyScript. They are compiled to WebAssembly with SIMD, and these are the exports of
 // that module.
 
-export { above, add, broadcast, div, maximum as max, minimum as min, mul, overRoot, sub, sumPositions } from './arithmetic'
+export {
+  above,
+  add,
+  broadcast,
+  div,
+  ifFinite,
+  maximum as max,
+  minimum as min,
+  mul,
+  overRoot,
+  root as sqrt,
+  sub,
+  sumPositions,
+} from './arithmetic'
 export { attention, attentionGradient, attentionScratch } from './attention'
-export { addInDoubles, dequantize, quantize } from './codes'
+export { addCodes, quantize } from './codes'
 export { conv, convFilterGradient, convInputGradient, convScratch } from './conv'
 export { copyBox, fillWith } from './copy'
 export { crossEntropy } from './cross-entropy'
@@ -15,18 +28,17 @@ export { hasQuantizedPatches } from './im2col'
 export { decodeImages, whiten } from './images'
 export { enableIntegers, int16Multiply, int16Scratch } from './int16-matmul'
 export { layerNorm, layerNormGradient } from './layer-norm'
-export { multiplyTransposed } from './matmul'
 export { allocate, release } from './memory'
 export { moveRunning, normApply, normGradient, normScratch, normStatistics, runningStatistics } from './normalization'
-export { orthogonalize, orthogonalScratch } from './orthogonal'
 export { multiplyAdds } from './peak'
 export { dropout, gelu, relu, reluGradient } from './pointwise'
 export { averagePool, maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool'
+export { addProduct, productScratch } from './products'
 export { resizeChannel } from './resize'
 export { sketch } from './sketch'
 export { squaredError } from './squared-error'
 export { tapsConv, tapsFilterGradient, tapsInputGradient, tapsScratch } from './taps'
 export { addClassToken, classTokenGradient, extractPatches, shiftColumns } from './tokens'
-export { addRatio, addScaled, addSquare, findLargeEntries, scale } from './vector'
+export { addScaled, euclideanNorm, findLargeEntries, scale } from './vector'
 export { setWindow } from './window'
 export { winogradConv, winogradConvScratch, winogradFilterGradient, winogradFilterScratch, winogradInputGradient } from './winograd'

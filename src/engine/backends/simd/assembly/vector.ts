@@ -3,7 +3,7 @@
 // Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. A loop
 // marked `@widen` is unrolled for 256-bit SIMD by setup/widen-kernels.mjs.
 
-import { storeLanes } from './lanes'
+import { keepFirstLanes, storeLanes } from './lanes'
 
 /** Computes v = a v. */
 export function scale(v: usize, a: f32, count: i32): void {
@@ -27,25 +27,16 @@ export function addScaled(v: usize, a: f32, w: usize, count: i32): void {
   }
 }
 
-/** Computes v = v + a w^2. */
-export function addSquare(v: usize, a: f32, w: usize, count: i32): void {
-  const factor = f32x4.splat(a)
+/** Adds the squares in float64. */
+export function euclideanNorm(v: usize, count: i32): f64 {
+  let sums = f64x2.splat(0)
   for (let i = 0; i < count; i += 4) {
-    const at = (<usize>i) << 2
-    const values = v128.load(w + at)
-    storeLanes(v + at, f32x4.add(v128.load(v + at), f32x4.mul(factor, f32x4.mul(values, values))), count - i)
+    const lanes = keepFirstLanes(v128.load(v + ((<usize>i) << 2)), count - i)
+    const lower = f64x2.promote_low_f32x4(lanes)
+    const upper = f64x2.promote_low_f32x4(v128.shuffle<f64>(lanes, lanes, 1, 1))
+    sums = f64x2.add(sums, f64x2.add(f64x2.mul(lower, lower), f64x2.mul(upper, upper)))
   }
-}
-
-/** Computes v = v + a u / (sqrt(w) + epsilon). */
-export function addRatio(v: usize, a: f32, u: usize, w: usize, epsilon: f32, count: i32): void {
-  const factor = f32x4.splat(a)
-  const bound = f32x4.splat(epsilon)
-  for (let i = 0; i < count; i += 4) {
-    const at = (<usize>i) << 2
-    const ratio = f32x4.div(v128.load(u + at), f32x4.add(f32x4.sqrt(v128.load(w + at)), bound))
-    storeLanes(v + at, f32x4.add(v128.load(v + at), f32x4.mul(factor, ratio)), count - i)
-  }
+  return sqrt(f64x2.extract_lane(sums, 0) + f64x2.extract_lane(sums, 1))
 }
 
 /**

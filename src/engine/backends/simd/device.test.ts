@@ -1,15 +1,16 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { computeSquaredNormOfCodes, createCodedMessage } from '../../base/codes.ts'
-import type { CodedMessage } from '../../base/message.ts'
-import { orthogonalize } from '../../base/orthogonal.ts'
+import { type CodedMessage, computeSquaredNormOfCodes } from '../../base/codes.ts'
+import { decodeMessage, readMessage } from '../../base/message.ts'
 import { randomStream } from '../../base/random.ts'
 import { euclideanNorm, relativeError } from '../../base/sums.ts'
 import type { VectorSpace } from '../../base/vector.ts'
-import { createQuantizer } from '../../compression/quantizer.ts'
-import { createPlainVectorSpace } from '../plain/vector.ts'
+import { createQuantizer } from '../../compression/identity.ts'
+import { orthogonalize } from '../../optimizers/orthogonal.fixture.ts'
+import { createOrthogonalStep } from '../../optimizers/orthogonal.ts'
+import { createPlainVectorSpace } from '../plain/device.ts'
+import { createSimdVectorSpace } from './device.ts'
 import { openHeap } from './heap.ts'
-import { createSimdVectorSpace } from './vector.ts'
 
 const heap = await openHeap('simd')
 const random = randomStream(0, 'self-test')
@@ -31,25 +32,21 @@ it.each([16, 8, 4, 2, 1] as const)(
       const size = values.length
       const [fast, plain] = [vectorOf(values), vectorOf(values, createPlainVectorSpace(size))]
       const [found, expected] = (await Promise.all(
-        [fast, plain].map((v) => createQuantizer(bits).compress(v, 0)),
+        [fast, plain].map((v) => createQuantizer(bits).compress(v, 0).then(readMessage)),
       )) as CodedMessage[]
       expect(found.codes).toEqual(expected.codes)
-      const other = createCodedMessage(
-        size,
-        bits,
-        ((await createQuantizer(bits).compress(vectorOf(noise(size)), 0)) as CodedMessage).codes,
-      )
+      const other = await createQuantizer(bits)
+        .compress(vectorOf(noise(size)), 0)
+        .then(readMessage)
       const terms = [
         { weight: 1 / 3, message: found },
         { weight: 2 / 3, message: other },
       ]
-      const mixed = found.values.map(
-        (value, k) => Math.fround((1 / 3) * value) + (2 / 3) * other.values[k],
-      )
-      fast
+      const sum = { kind: 'sum', size, terms, divisor: 1 } as const
+      fast.addMessage(-0.7, found).addMessage(0.3, sum)
+      plain
         .addMessage(-0.7, found)
-        .addMessage(0.3, { kind: 'dense', size, values: new Float32Array(), terms })
-      plain.addMessage(-0.7, found).addMessage(0.3, { kind: 'dense', size, values: mixed })
+        .addMessage(0.3, { kind: 'dense', size, values: decodeMessage(sum) })
       expect(await fast.read()).toEqual(await plain.read())
       if (bits <= 4)
         expect(
@@ -67,7 +64,9 @@ it.each([16, 8, 4, 2, 1] as const)(
       )
     for (const values of [noise(20_001), [0, 0, 0]]) await expectSame(values)
     for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) {
-      const message = (await createQuantizer(bits).compress(vectorOf([1, bad]), 0)) as CodedMessage
+      const message = (await createQuantizer(bits)
+        .compress(vectorOf([1, bad]), 0)
+        .then(readMessage)) as CodedMessage
       expect(
         Number.isFinite(
           bits <= 4 ? computeSquaredNormOfCodes(message) : euclideanNorm(message.values),
@@ -102,10 +101,11 @@ it.each([
       ...[0.1, 0.01, 0.001, 0].map(nearRankOne),
     ]) {
       const [v, matrix] = [vectorOf([7, ...values, 7]), { offset: 1, rows, columns }]
-      createSimdVectorSpace(v.size, heap).orthogonalize?.(v, [matrix], () => 2, 5)
+      const steps = v.space.zeros()
+      createOrthogonalStep(v.space, [matrix], 5, () => 2)(steps, 1, v)
       const expected = Float32Array.from([0, ...values, 0])
       orthogonalize(expected, matrix, 2)
-      expect(relativeError(await v.read(), expected)).toBeLessThan(0.005)
+      expect(relativeError(await steps.read(), expected)).toBeLessThan(0.005)
     }
   },
 )
