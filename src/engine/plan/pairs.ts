@@ -41,9 +41,12 @@ function findFusableInput(operation: Operation): Region | null {
     case 'group-norm':
       // A pair would read its residual before it has written it.
       return operation.residual === operation.x ? null : operation.x
+    case 'batch-norm':
+      return operation.from === 'batch' ? operation.x : null
     case 'gelu':
       return operation.x
     case 'group-norm-gradient':
+    case 'batch-norm-gradient':
     case 'gelu-gradient':
       return operation.dy
     default:

@@ -36,7 +36,7 @@ export function describePairsContract(target: Target): void {
     const [together, expected] = [await trial.run(operations), await trial.run(apart)]
     for (const region of results) expectClose(together.of(region), expected.of(region), region.name)
     for (const operation of operations)
-      if (operation.op === 'group-norm')
+      if (operation.op === 'group-norm' || operation.op === 'batch-norm')
         for (const parameter of [operation.scale, operation.bias])
           expectClose(
             together.gradient(parameter),
@@ -127,6 +127,48 @@ export function describePairsContract(target: Target): void {
           )
       },
     )
+
+    // The rows do not fill the last tile of the convolution, whose shape depends on the channels.
+    it.each([
+      { side: 7, channels: 16, relu: true },
+      { side: 5, channels: 32, relu: false },
+      { side: 3, channels: 64, relu: true },
+      { side: 25, channels: 16, relu: true },
+    ])('batch normalization of side $side with $channels channels', async (given) => {
+      const { side, channels, relu } = given
+      const [shape, next] = [convOf(side, 16, channels, [3, 1]), convOf(side, channels, 16, [1, 1])]
+      const rows = shape.batch * side * side
+      const trial = new Trial(target, { variant: 1 })
+      const parameter = (size: number) => trial.parameter(noise(random, size))
+      const [x, dy, addend] = [16, 16, channels].map((width) =>
+        trial.input(noise(random, rows * width)),
+      )
+      const [h, y, dNext, dx, masked] = Array.from({ length: 5 }, () =>
+        trial.output(rows * channels),
+      )
+      const dz = relu ? masked : dNext
+      const [mean, variance] = [0, 1].map(() => trial.state(noise(random, channels)))
+      const norm: Norm = {
+        shape: { batch: shape.batch, positions: side * side, channels },
+        epsilon: 1e-5,
+        relu,
+        scale: parameter(channels),
+        bias: parameter(channels),
+        x: h,
+        // Far from zero, so that rounding h to float16 does not decide what passes the ReLU.
+        residual: trial.input(noise(random, h.size).map((value) => value + 7 * Math.sign(value))),
+        y,
+        statistics: trial.output(2 * channels),
+      }
+      const [weight, nextWeight] = [parameter(9 * 16 * channels), parameter(channels * 16)]
+      const operations: Operation[] = [
+        { op: 'conv', shape, x, weight, bias: parameter(channels), addend: null, y: h },
+        { op: 'batch-norm', from: 'batch', update: 0, mean, variance, ...norm },
+        { op: 'conv-input-gradient', shape: next, dy, weight: nextWeight, addend, dx: dNext },
+        { op: 'batch-norm-gradient', from: 'batch', ...norm, dy: dNext, dz, dx },
+      ]
+      await check(trial, operations, [h, y, norm.statistics, dz, dx])
+    })
 
     it('matrix product and GELU', async () => {
       const [rows, channels, outChannels] = [5, 16, 32]

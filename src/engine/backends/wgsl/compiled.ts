@@ -23,7 +23,7 @@ const MIB = 2 ** 20
 
 export interface Dispatch {
   name: string
-  /** null for the dispatch that adds up the partial gradients of all operations */
+  /** null for a dispatch that computes a part of many operations */
   operation: Operation | null
   /** The size of what it computes, in words. */
   size: string
@@ -106,7 +106,7 @@ export async function compileForGpu(
     return {
       name: kernel.name,
       operation,
-      size: operation ? describeSize(operation) : 'all gradients',
+      size: operation ? describeSize(operation) : 'all layers',
       flops: kernel.flops ?? 0,
       pipeline,
       group: device.createBindGroup({

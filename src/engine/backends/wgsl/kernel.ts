@@ -20,7 +20,7 @@ import type { Region } from '../../plan/operations.ts'
  * running statistics, `base` the frozen weights, and `folded` the weights with a BatchNorm folded
  * in. `pixels`, `crops` and `table` are the stored images, their augmentation and their
  * normalization, and `seeds` are for dropout. `partial`, `coefficients` and `slices` hold
- * intermediate results of reductions, and `sums` is the table that says which slices to add up.
+ * intermediate results of reductions, and `entries` holds the tables of table-driven kernels.
  */
 export type KernelMemory =
   | Region
@@ -37,7 +37,7 @@ export type KernelMemory =
   | 'partial'
   | 'coefficients'
   | 'slices'
-  | 'sums'
+  | 'entries'
 
 export type ElementType = 'f32' | 'vec2f' | 'vec4f' | 'u32' | 'i32'
 
@@ -71,6 +71,11 @@ export interface Kernel {
   buffers: Record<string, Binding>
   /** integers that the body reads as `g.name` */
   integers: Record<string, number>
+  /**
+   * The table of a kernel that computes many layers at once. It is in the buffer `entries`, from
+   * `g.entries` on.
+   */
+  entries?: number[]
   threads: number
   /**
    * WGSL statements. `i` is the invocation, 0 to threads - 1. With a `workgroup`, there are `group`

@@ -26,6 +26,7 @@ const MAX_TOTAL_BYTES = 2 ** 29
 export class BufferMemory {
   /** bytes that one network needs */
   private readonly bytesPerNetwork: ReadonlyMap<BufferKey, number>
+  private readonly entries: Int32Array<ArrayBuffer>
   private readonly buffers = new Map<BufferKey, GPUBuffer>()
   /** The frozen weights of a pretrained model, which all plans on the device share. */
   private base: SharedCopy<GPUBuffer> | undefined
@@ -36,11 +37,12 @@ export class BufferMemory {
   constructor(
     private readonly plan: NetworkPlan,
     kernels: readonly Kernel[],
-    private readonly slices: GradientSlices,
+    slices: GradientSlices,
     requestedNetworks: number,
     { maxStorageBufferBindingSize }: Pick<GPUSupportedLimits, 'maxStorageBufferBindingSize'>,
   ) {
     const { model, batch, images, memory, operations } = plan
+    this.entries = Int32Array.from(kernels.flatMap(({ entries = [] }) => entries))
     const findLargest = (key: 'partial' | 'coefficients') =>
       Math.max(0, ...kernels.map((kernel) => kernel[key] ?? 0))
     const findSlots = (isFloat16Region: boolean) =>
@@ -68,7 +70,7 @@ export class BufferMemory {
       ['partial', findLargest('partial')],
       ['coefficients', findLargest('coefficients')],
       ['slices', slices.size],
-      ['sums', slices.table.length],
+      ['entries', this.entries.length],
     ]
     this.bytesPerNetwork = new Map(
       wordCounts.map(([key, count]) => [
@@ -110,8 +112,8 @@ export class BufferMemory {
         return { copy: buffer, release: () => commands.destroy(buffer) }
       })
     // Deno 2.9 crashes on an empty write.
-    if (this.slices.table.length > 0)
-      commands.device.queue.writeBuffer(this.locate('sums').buffer, 0, this.slices.table)
+    if (this.entries.length > 0)
+      commands.device.queue.writeBuffer(this.locate('entries').buffer, 0, this.entries)
   }
 
   /** Returns where a network's part of the memory begins. */
@@ -151,4 +153,4 @@ export class BufferMemory {
 }
 
 /** Whether all networks read the same content. */
-const isSharedByNetworks = (key: BufferKey): boolean => key === 'sums' || key === 'base'
+const isSharedByNetworks = (key: BufferKey): boolean => key === 'entries' || key === 'base'

@@ -44,14 +44,14 @@ export interface Tiles {
    * the fewest threads of a subgroup, if sums over a workgroup use subgroup operations; otherwise 0
    */
   subgroupSize: number
-  /** whether a workgroup computes a convolution and its GroupNorm at once (kernel fusion) */
+  /** whether a convolution also computes its GroupNorm, or the sums of its BatchNorm (kernel fusion) */
   fusesNormalization: boolean
   /** the most pixels that a thread of the implicit GEMM computes */
   maxGemmPixels: 4 | 8
   conv: ConvTile
   inputGradient: ConvTile
   filterGradient: FilterTile
-  /** number of positions that one thread adds up in a normalization or a row sum */
+  /** number of positions that one thread adds up in a GroupNorm or a row sum */
   chunk: number
   /**
    * the largest number of tokens that one thread of attention computes, for which it loads all

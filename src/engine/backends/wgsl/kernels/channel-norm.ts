@@ -1,10 +1,9 @@
 /*
- * WGSL that BatchNorm and GroupNorm share (../kernel.ts explains the names in shaders). Activations
- * are [batch, positions, channels]. Sums over positions have two stages, so that many threads can
- * share the work: each thread sums a *chunk* of positions into the buffer `partial`, and a later
- * kernel combines these into `coefficients`. GroupNorm has a *set* of coefficients for each image,
- * and BatchNorm one for all. `inverse` is 1 / sqrt(variance + epsilon), and dz is the gradient
- * before the ReLU.
+ * WGSL for the stages of group-norm.ts that visit every value (../kernel.ts explains the names in
+ * shaders). Activations are [batch, positions, channels]. Sums over positions have two stages, so
+ * that many threads can share the work: each thread sums a *chunk* of positions into the buffer
+ * `partial`, and a later kernel combines these into `coefficients` for each image. `inverse` is
+ * 1 / sqrt(variance + epsilon), and dz is the gradient before the ReLU.
  */
 
 import type { ChannelShape, Norm } from '../../../plan/operations.ts'
@@ -27,7 +26,7 @@ export const hardswishSlope = (x: string, type: string): string =>
   `select(select(${x} / 3.0 + 0.5, ${type}(1.0), ${x} > ${type}(3.0)), ${type}(), ${x} < ${type}(-3.0))`
 
 /** How a normalization divides positions into chunks. */
-export interface Chunking {
+interface Chunking {
   /** number of positions that one thread adds up */
   chunk: number
   /** number of chunks in an image */
@@ -74,13 +73,10 @@ store_partial((block * 2 + 1) * g.channels + c, squares - sum * mean);`,
 }
 
 /**
- * Computes y = [relu] ((x - mean) factor + bias [+ residual]). The coefficients [sets, 2, channels]
- * are mean and factor, with one set for each image or for all.
+ * Computes y = [relu] ((x - mean) factor + bias [+ residual]). The coefficients [batch, 2, channels]
+ * are mean and factor.
  */
-export function normalize(
-  { shape, bias, relu, evo: isEvoNorm, x, residual, y }: Norm,
-  setCount: number,
-): Kernel {
+export function normalize({ shape, bias, relu, evo: isEvoNorm, x, residual, y }: Norm): Kernel {
   const { positions, channels } = shape
   const width = chooseVectorWidth(channels)
   const type = vectorType(width)
@@ -98,14 +94,14 @@ export function normalize(
       y: { memory: y, type, writes: true },
     },
     integers: {
-      perSet: setCount === 1 ? x.size : positions * channels,
+      perImage: positions * channels,
       channels: channels / width,
       bias: bias.offset,
     },
     threads: x.size / width,
     body: `
 let c = i % g.channels;
-let own = i * ${width} / g.perSet * 2 * g.channels;
+let own = i * ${width} / g.perImage * 2 * g.channels;
 let z = ${normalizationNumerator({ evo: isEvoNorm }, 'load_x(i)', 'load_coefficients(own + c)', type)} * load_coefficients(own + g.channels + c) + ${type}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
 store_y(i, ${relu ? `max(z, ${type}())` : 'z'});`,
   }
@@ -113,7 +109,7 @@ store_y(i, ${relu ? `max(z, ${type}())` : 'z'});`,
 
 /**
  * Sums dz and dz (x - mean) inverse over chunks of positions: partial [batch, chunks, 2, channels].
- * With a ReLU it also writes dz. Statistics are [sets, groups, 2], with mean and inverse.
+ * With a ReLU it also writes dz. Statistics are [batch, groups, 2], with mean and inverse.
  */
 export function channelProducts(
   {
@@ -127,7 +123,6 @@ export function channelProducts(
     dz,
   }: Norm & { dy: Norm['x']; dz: Norm['x'] },
   { chunk, chunks }: Chunking,
-  setCount: number,
   groups: number,
 ): Kernel {
   const { batch, positions, channels } = shape
@@ -149,7 +144,7 @@ export function channelProducts(
       chunk,
       chunks,
       channels: channels / width,
-      perSet: setCount === 1 ? 0 : groups,
+      groups,
       perGroup: channels / groups,
     },
     threads: (batch * chunks * channels) / width,
@@ -159,7 +154,7 @@ export function channelProducts(
 let c = i % g.channels;
 let block = i / g.channels;
 let n = block / g.chunks;
-let own = n * g.perSet;
+let own = n * g.groups;
 let start = (block % g.chunks) * g.chunk;
 let mean = ${loadStatistic(0)};
 let inverse = ${loadStatistic(1)};
@@ -178,11 +173,10 @@ store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
 
 /**
  * Computes dx = dz A + (x - mean) B + D, where EvoNorm multiplies dz by the slope of hardswish. The
- * coefficients [sets, stride, channels] begin with A, B, D and mean.
+ * coefficients [batch, stride, channels] begin with A, B, D and mean.
  */
 export function normGradient(
   { shape, evo: isEvoNorm, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] },
-  setCount: number,
   stride: number,
 ): Kernel {
   const { positions, channels } = shape
@@ -197,13 +191,13 @@ export function normGradient(
       dx: { memory: dx, type, writes: true },
     },
     integers: {
-      perSet: setCount === 1 ? x.size : positions * channels,
+      perImage: positions * channels,
       stride,
       channels: channels / width,
     },
     threads: x.size / width,
     body: `
-let at = i * ${width} / g.perSet * g.stride * g.channels + i % g.channels;
+let at = i * ${width} / g.perImage * g.stride * g.channels + i % g.channels;
 store_dx(i, load_dz(i)${isEvoNorm ? ` * ${hardswishSlope('load_x(i)', type)}` : ''} * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
   }
 }

@@ -16,48 +16,8 @@ import {
   selectComponent,
   vectorType,
 } from '../kernel.ts'
-import type { FilterTile } from '../tiles.ts'
+import type { FilterTile, Tiles } from '../tiles.ts'
 import type { GradientSlices } from './workgroups/slices.ts'
-
-/**
- * Computes the gradient of a convolution's weights. Each thread sums one kernel row of a block of
- * channels over a slice of the image rows, in registers. A second dispatch adds up the slices,
- * always in the same order.
- */
-export function convFilterGradient(
-  operation: OperationOf<'conv-filter-gradient'>,
-  preferredTile: FilterTile,
-): Kernel[] {
-  const { weight } = operation
-  const {
-    commonFields,
-    slices,
-    outputLanes: outputVectorWidth,
-    accumulatorCount,
-    locateSum,
-    accumulate,
-  } = buildSharedKernelParts(operation, preferredTile)
-  const { buffers, integers } = commonFields
-  const hasOneSlice = slices === 1
-  const sliceKernel: Kernel = {
-    ...commonFields,
-    buffers: {
-      ...buffers,
-      out: {
-        memory: hasOneSlice ? 'gradient' : 'partial',
-        type: vectorType(outputVectorWidth),
-        writes: true,
-      },
-    },
-    integers: { ...integers, size: weight.size, offset: hasOneSlice ? weight.offset : 0 },
-    partial: hasOneSlice ? 0 : slices * weight.size,
-    body: `${accumulate('0', 1)}
-${repeatLines(accumulatorCount, (s) => `store_out(to + ${locateSum(`${s}`)}, sum${s});`)}`,
-  }
-  return hasOneSlice
-    ? [sliceKernel]
-    : [sliceKernel, sumSlices('sum of slices', weight.offset, weight.size, slices)]
-}
 
 /**
  * On hardware, a *team* of threads shares the rows of one item, and a workgroup has several teams.
@@ -79,12 +39,14 @@ const SUMS_PER_EXCHANGE = 2
 export const canSumBias = ({ kernel, pad }: ConvShape): boolean => 2 * pad < kernel
 
 /**
- * Computes the gradient on hardware. A team shares the rows of each slice, which leaves fewer
- * slices for the step's last dispatch to add up. It also computes the gradient of a bias.
+ * Computes the slices of the gradients of a convolution's weights and, if `canSumBias`, of its bias.
+ * Each thread sums one kernel row of a block of channels over a slice of the image rows, in
+ * registers. On hardware, a team shares the rows of each slice, which leaves fewer slices for the
+ * step's last dispatch to add up.
  */
-export function workgroupFilterGradient(
+export function convFilterGradient(
   operation: OperationOf<'conv-filter-gradient'>,
-  preferredTile: FilterTile,
+  { filterGradient: preferredTile, usesWorkgroupMemory }: Tiles,
   allSlices: GradientSlices,
 ): Kernel {
   const { shape, weight, bias } = operation
@@ -96,7 +58,7 @@ export function workgroupFilterGradient(
     biasAccumulatorCount,
     locateSum,
     accumulate,
-  } = buildSharedKernelParts(operation, preferredTile, THREADS_PER_TEAM)
+  } = describeItems(operation, preferredTile, usesWorkgroupMemory ? THREADS_PER_TEAM : 1)
   const { buffers, integers, threads, loops } = commonFields
   const type = vectorType(outputVectorWidth)
   const weightSlices = allSlices.reserve(weight, slices)
@@ -119,7 +81,11 @@ ${repeatLines(Math.ceil(sumCount / SUMS_PER_EXCHANGE), exchangeSums)}
 if (i < g.items && part < ${sumCount}) { ${store(`(part + ${first})`)} }
 }`
     })
-  return {
+  const storeWeightSum = (sumIndex: string, total = 'total') =>
+    `store_out(to + ${locateSum(sumIndex)}, ${total});`
+  const storeBiasSum = (sumIndex: string, total = 'total') =>
+    `if (inBlock == 0 && ky == ${shape.pad}) { store_out(g.biases + slice * g.biasStride + outBlock * ${biasAccumulatorCount} + ${sumIndex}, ${total}); }`
+  const kernel = {
     ...commonFields,
     buffers: {
       ...buffers,
@@ -135,6 +101,16 @@ if (i < g.items && part < ${sumCount}) { ${store(`(part + ${first})`)} }
         biasStride: biasSlices.stride / outputVectorWidth,
       }),
     },
+  } satisfies Partial<Kernel>
+  if (!usesWorkgroupMemory)
+    return {
+      ...kernel,
+      body: `${accumulate('0', 1)}
+${repeatLines(accumulatorCount, (s) => storeWeightSum(`${s}`, `sum${s}`))}
+${repeatLines(biasAccumulatorCount, (s) => storeBiasSum(`${s}`, `bias${s}`))}`,
+    }
+  return {
+    ...kernel,
     threads: Math.ceil(threads / TEAMS_PER_WORKGROUP) * LANES,
     workgroup: {
       size: LANES,
@@ -146,19 +122,19 @@ let team = lane % ${TEAMS_PER_WORKGROUP};
 let i = group * ${TEAMS_PER_WORKGROUP} + team;
 let part = lane / ${TEAMS_PER_WORKGROUP};
 ${accumulate('part', THREADS_PER_TEAM)}
-${reduceOverTeam('sum', accumulatorCount, (sumIndex) => `store_out(to + ${locateSum(sumIndex)}, total);`)}
-${reduceOverTeam('bias', biasAccumulatorCount, (sumIndex) => `if (inBlock == 0 && ky == ${shape.pad}) { store_out(g.biases + slice * g.biasStride + outBlock * ${biasAccumulatorCount} + ${sumIndex}, total); }`)}`,
+${reduceOverTeam('sum', accumulatorCount, storeWeightSum)}
+${reduceOverTeam('bias', biasAccumulatorCount, storeBiasSum)}`,
   }
 }
 
 /**
- * Returns what both kernels have in common.
+ * Divides the gradient into items, and returns the WGSL that sums one.
  * @param threadsPerSlice number of threads that share the rows of a slice
  */
-function buildSharedKernelParts(
+function describeItems(
   { shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient'>,
   preferredTile: FilterTile,
-  threadsPerSlice = 1,
+  threadsPerSlice: number,
 ) {
   const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } =
     shape
@@ -186,7 +162,7 @@ function buildSharedKernelParts(
   const rowsPerSlice = Math.ceil(rows / Math.max(1, maxSlices))
   const slices = Math.ceil(rows / rowsPerSlice)
   const accumulatorCount = kernel * inBlockSize * outVectors
-  const biasAccumulatorCount = threadsPerSlice > 1 && bias && canSumBias(shape) ? outVectors : 0
+  const biasAccumulatorCount = bias && canSumBias(shape) ? outVectors : 0
   return {
     commonFields: {
       name: 'conv filter gradient',

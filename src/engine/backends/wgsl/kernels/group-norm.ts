@@ -66,7 +66,7 @@ for (var c = first; c < first + g.perGroup; c++) {
   store_coefficients((n * 2 + 1) * g.channels + c, inverse * load_parameters(g.scale + c));
 }`,
     },
-    normalize(operation, batch),
+    normalize(operation),
   ]
 }
 
@@ -89,7 +89,7 @@ export function groupNormGradient(
   const perGroup = channels / groups
   const chunking = divideIntoChunks(shape, positionsPerChunk)
   return [
-    channelProducts(operation, chunking, batch, groups),
+    channelProducts(operation, chunking, groups),
     {
       name: 'group products',
       buffers: {
@@ -142,7 +142,7 @@ for (var c = first; c < first + g.perGroup; c++) {
   store_coefficients(to + 3 * g.channels + c, mean);
 }`,
     },
-    normGradient(operation, batch, 6),
+    normGradient(operation, 6),
     {
       name: 'scale and bias gradient',
       buffers: {

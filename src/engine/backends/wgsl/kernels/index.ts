@@ -5,8 +5,8 @@
  * chips.
  */
 
-import { listLayerParameters } from '../../../models/groups.ts'
 import {
+  type ChannelShape,
   type ConvShape,
   getParameterSource,
   isPlainConv,
@@ -20,13 +20,13 @@ import type { Kernel } from '../kernel.ts'
 import type { Tiles } from '../tiles.ts'
 import { anyConv, anyConvFilterGradient, anyConvInputGradient } from './any-conv.ts'
 import { attention, attentionGradient } from './attention.ts'
-import { batchNorm, batchNormGradient } from './batch-norm.ts'
+import { batchNorm, batchNormGradient, MAX_SLABS, type Slabs } from './batch-norm.ts'
 import { broadcast, broadcastGradient } from './broadcast.ts'
 import { conv, convInputGradient } from './conv.ts'
 import { copy, tiedGradient } from './copy.ts'
 import { crossEntropy } from './cross-entropy.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
-import { canSumBias, convFilterGradient, workgroupFilterGradient } from './filter-gradient.ts'
+import { canSumBias, convFilterGradient } from './filter-gradient.ts'
 import { fold, foldGradient, fuseRelu } from './fold.ts'
 import { groupNorm, groupNormGradient } from './group-norm.ts'
 import { images, resize, whiten } from './images.ts'
@@ -65,8 +65,8 @@ type KernelGenerator<K extends Operation['op']> = (
 const canUseTiledKernel = (shape: ConvShape) => isPlainConv(shape) && shape.kernel <= 5
 
 /**
- * The kernels of every operation in which each thread works alone. Software adapters get only
- * these.
+ * The kernels of every operation. Each thread works alone, unless a generator finds
+ * `usesWorkgroupMemory` in the tiles. Software adapters get only these.
  */
 const plainGenerators: { [K in Operation['op']]: KernelGenerator<K> } = {
   images: (operation) => [images(operation)],
@@ -79,19 +79,22 @@ const plainGenerators: { [K in Operation['op']]: KernelGenerator<K> } = {
       ? convInputGradient(operation, tiles.inputGradient)
       : anyConvInputGradient(operation),
   ],
-  'conv-filter-gradient'(operation, tiles) {
+  'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
-    const weightKernels = canUseTiledKernel(shape)
-      ? convFilterGradient(operation, tiles.filterGradient)
+    const isTiled = canUseTiledKernel(shape)
+    const weightKernels = isTiled
+      ? [convFilterGradient(operation, tiles, slices)]
       : anyConvFilterGradient(operation, tiles.chunk)
-    return [...weightKernels, ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
+    const needsBiasSum = bias && !(isTiled && canSumBias(shape))
+    return [...weightKernels, ...(needsBiasSum ? rowSum(dy, bias, tiles.chunk) : [])]
   },
   'group-norm': (operation, tiles) => groupNorm(operation, tiles.chunk),
   'group-norm-gradient': (operation, tiles) => groupNormGradient(operation, tiles.chunk),
-  'batch-norm': (operation, tiles) => batchNorm(operation, tiles.chunk),
-  'batch-norm-gradient': (operation, tiles) => batchNormGradient(operation, tiles.chunk),
-  fold: (operation) => [fold(operation)],
-  'fold-gradient': foldGradient,
+  'batch-norm': (operation, tiles) => batchNorm(operation, tiles),
+  'batch-norm-gradient': (operation, tiles) => batchNormGradient(operation, tiles),
+  // `generateKernels` folds all layers at once.
+  fold: () => [],
+  'fold-gradient': () => [],
   'tied-gradient': (operation) => [tiedGradient(operation)],
   'layer-norm': (operation) => [layerNorm(operation)],
   'layer-norm-gradient': (operation, tiles) => layerNormGradient(operation, tiles.chunk),
@@ -137,19 +140,8 @@ const workgroupGenerators: {
 } = {
   conv: (operation, tiles) => workgroups.conv(operation, tiles),
   'conv-input-gradient': (operation, tiles) => workgroups.convInputGradient(operation, tiles),
-  'conv-filter-gradient'(operation, tiles, slices) {
-    const { shape, dy, bias } = operation
-    if (!canUseTiledKernel(shape)) return null
-    const needsSeparateBiasSum = bias && !canSumBias(shape)
-    return [
-      workgroupFilterGradient(operation, tiles.filterGradient, slices),
-      ...(needsSeparateBiasSum ? rowSum(dy, bias, tiles.chunk) : []),
-    ]
-  },
   'group-norm': (operation, tiles) => workgroups.groupNorm(operation, tiles),
   'group-norm-gradient': workgroups.groupNormGradient,
-  'batch-norm': workgroups.batchNorm,
-  'batch-norm-gradient': workgroups.batchNormGradient,
   'layer-norm': workgroups.layerNorm,
   'layer-norm-gradient': workgroups.layerNormGradient,
 }
@@ -182,6 +174,47 @@ function fusePair(
   return null
 }
 
+/**
+ * Lets a convolution compute the sums of the BatchNorm that follows it, in either direction. Returns
+ * null for other pairs, and if the shapes do not allow it.
+ */
+function fuseBatchNormSums(
+  first: Operation,
+  second: Operation,
+  tiles: Tiles,
+): PlannedKernel[] | null {
+  const fuse = (
+    convKernels: Kernel[] | null,
+    convChannels: number,
+    shape: ChannelShape,
+    generateNorm: (slabs: Slabs) => Kernel[],
+  ) => {
+    // A reshape between the two can give the same values other channels.
+    if (!tiles.fusesNormalization || !convKernels || convChannels !== shape.channels) return null
+    const slabs = workgroups.findSlabs(shape, tiles)
+    if (slabs.count > MAX_SLABS) return null
+    return [...assignKernels(convKernels, first), ...assignKernels(generateNorm(slabs), second)]
+  }
+  if (first.op === 'conv' && second.op === 'batch-norm')
+    return fuse(
+      workgroups.conv(first, tiles, second),
+      first.shape.outChannels,
+      second.shape,
+      (slabs) => batchNorm(second, tiles, slabs),
+    )
+  if (first.op === 'conv-input-gradient' && second.op === 'batch-norm-gradient')
+    return fuse(
+      workgroups.convInputGradient(first, tiles, second),
+      first.shape.channels,
+      second.shape,
+      (slabs) => batchNormGradient(second, tiles, slabs),
+    )
+  return null
+}
+
+const assignKernels = (kernels: Kernel[], operation: Operation | null): PlannedKernel[] =>
+  kernels.map((kernel) => ({ kernel, operation }))
+
 /** A dispatch, and the operation to which it belongs; null: it belongs to the whole step. */
 export interface PlannedKernel {
   kernel: Kernel
@@ -198,45 +231,55 @@ export function generateKernels(
   tiles: Tiles,
   lossScale = 1,
 ): { work: PlannedKernel[]; slices: GradientSlices } {
-  const slices = new GradientSlices(tiles.lanes)
-  // Workgroup kernels finish their gradients only at the end of the step. The gradient of a tied
-  // parameter is needed earlier, so its layers use the plain kernels.
-  const canUseWorkgroups = (...someOperations: Operation[]) =>
-    tiles.usesWorkgroupMemory &&
-    !someOperations.flatMap(listLayerParameters).some(({ isTied }) => isTied)
-  const generateForOperation = (operation: Operation): Kernel[] => {
+  const slices = new GradientSlices(tiles)
+  const folds = operations.filter((operation) => operation.op === 'fold')
+  const generateForOperation = (operation: Operation): PlannedKernel[] => {
+    if (operation === folds[0]) return assignKernels([fold(folds)], null)
     const { op } = operation
-    const workgroupKernels = canUseWorkgroups(operation)
+    // The gradient of a tied parameter is read before the step ends, so it must be complete by then.
+    const earlySum = op === 'tied-gradient' ? slices.generateFinalSum() : []
+    const workgroupKernels = tiles.usesWorkgroupMemory
       ? (workgroupGenerators[op] as KernelGenerator<typeof op>)?.(operation as never, tiles, slices)
       : null
-    return (
+    const kernels = (
       workgroupKernels ??
       (plainGenerators[op] as KernelGenerator<typeof op>)(operation as never, tiles, slices)
     ).map((kernel) => fuseRelu(kernel, operation))
+    return [...assignKernels(earlySum, null), ...assignKernels(kernels, operation)]
   }
-  const plannedKernels = pairFusableOperations(operations).flatMap(
-    ([first, second]): PlannedKernel[] => {
-      const fusedKernels =
-        second && canUseWorkgroups(first, second)
-          ? fusePair(first, second, operations, tiles, slices)
-          : null
-      if (fusedKernels) return fusedKernels.map((kernel) => ({ kernel, operation: first }))
-      return [first, second].flatMap((operation) =>
-        operation ? generateForOperation(operation).map((kernel) => ({ kernel, operation })) : [],
-      )
-    },
+  const generateForPair = (first: Operation, second: Operation): PlannedKernel[] | null => {
+    const fusedKernels = fusePair(first, second, operations, tiles, slices)
+    return fusedKernels
+      ? assignKernels(fusedKernels, first)
+      : fuseBatchNormSums(first, second, tiles)
+  }
+  const plannedKernels = pairFusableOperations(operations).flatMap((step) => {
+    const [first, second] = step
+    const fusedKernels = second && tiles.usesWorkgroupMemory ? generateForPair(first, second) : null
+    return fusedKernels ?? step.flatMap(generateForOperation)
+  })
+  const work = [...plannedKernels, ...assignKernels(slices.generateFinalSum(), null)].map(
+    ({ kernel, operation }) => ({
+      kernel: scaleLoss(bindParameterSource(kernel, operation), operation, lossScale),
+      operation,
+    }),
   )
-  // The kernels of `fold-gradient` read the finished gradient. So they come after the final sum,
-  // which has also removed the loss scale.
-  const needsFinishedGradient = ({ operation }: PlannedKernel) => operation?.op === 'fold-gradient'
-  const scaledKernels = [
-    ...plannedKernels.filter((planned) => !needsFinishedGradient(planned)),
-    ...slices.generateFinalSum().map((kernel) => ({ kernel, operation: null })),
-  ].map(({ kernel, operation }) => ({
-    kernel: scaleLoss(bindParameterSource(kernel, operation), operation, lossScale),
-    operation,
-  }))
-  return { work: [...scaledKernels, ...plannedKernels.filter(needsFinishedGradient)], slices }
+  // These kernels read the finished gradient. So they come after the final sum, which has also
+  // removed the loss scale.
+  const foldGradients = operations.filter((operation) => operation.op === 'fold-gradient')
+  if (foldGradients.length > 0) work.push(...assignKernels(foldGradient(foldGradients), null))
+  return { work: locateEntries(work), slices }
+}
+
+/** Tells each kernel with a table where that begins, if all tables follow each other in a buffer. */
+function locateEntries(work: PlannedKernel[]): PlannedKernel[] {
+  let entryCount = 0
+  return work.map(({ kernel, operation }) => {
+    if (!kernel.entries) return { kernel, operation }
+    const integers = { ...kernel.integers, entries: entryCount }
+    entryCount += kernel.entries.length
+    return { kernel: { ...kernel, integers }, operation }
+  })
 }
 
 /** Gives the kernel of a frozen or folded layer its vector in place of the parameters. */

@@ -9,6 +9,7 @@
  */
 
 import {
+  type ChannelShape,
   type ConvShape,
   countConvFlops,
   isPlainConv,
@@ -17,7 +18,9 @@ import {
 } from '../../../../plan/operations.ts'
 import { arrayType, chooseVectorWidth, type Kernel, repeatLines } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
+import { gatherChannels, type Slabs } from '../batch-norm.ts'
 import { geluExpression, geluSlopeExpression } from '../pointwise.ts'
+import { describeColumnSums } from './reduce.ts'
 
 /** The number of lanes (threads) in a workgroup. */
 const LANES = 64
@@ -46,6 +49,8 @@ interface WorkgroupTile {
   vectors: number
 }
 
+type FusedNorm = OperationOf<'batch-norm' | 'batch-norm-gradient'>
+
 /**
  * A convolution, or the gradient of its input. Output pixel (y, x) takes tap (ky, kx) from input
  * pixel (y stride, x stride) + direction ((ky, kx) - pad).
@@ -65,46 +70,76 @@ interface GemmOperands {
   gelu?: Region
   /** The input of a GELU. The output is multiplied by the GELU's derivative at that input. */
   geluInput?: Region
+  /** The BatchNorm, or its gradient, that takes the output. Each tile is one of its slabs. */
+  norm?: FusedNorm
 }
 
-/** Computes y = x * weight [+ bias] [+ addend], and the GELU of y if there is one. */
+/**
+ * Computes y = x * weight [+ bias] [+ addend]. If `next` is given, it also computes the GELU of y,
+ * or the moments of y for a BatchNorm.
+ */
 export function conv(
   { shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
   tiles: Tiles,
-  gelu?: OperationOf<'gelu'>,
+  next?: OperationOf<'gelu' | 'batch-norm'>,
 ): Kernel[] | null {
-  const commonOperands = { shape, weight: weight.offset, bias: bias ? bias.offset : null }
-  const name = gelu ? 'conv, gelu' : 'conv'
   return generateImplicitGemm(
-    { ...commonOperands, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y },
+    {
+      name: 'conv',
+      shape,
+      weight: weight.offset,
+      bias: bias ? bias.offset : null,
+      input: x,
+      output: y,
+      addend,
+      direction: 1,
+      ...(next?.op === 'gelu' && { name: 'conv, gelu', gelu: next.y }),
+      ...(next?.op === 'batch-norm' && { name: 'conv, batch moments', norm: next }),
+    },
     tiles,
   )
 }
 
 /**
- * Computes dx = dy * weight, transposed [+ addend], and the gradient of a GELU if there is one.
- * Returns null with a stride, because most taps of a pixel would then have no input.
+ * Computes dx = dy * weight, transposed [+ addend]. If `next` is given, it goes on to the gradient
+ * of a GELU, or to the dz of a BatchNorm and its sums, and does not store dx itself. Returns null
+ * with a stride, because most taps of a pixel would then have no input.
  */
 export function convInputGradient(
   { shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>,
   tiles: Tiles,
-  gelu?: OperationOf<'gelu-gradient'>,
+  next?: OperationOf<'gelu-gradient' | 'batch-norm-gradient'>,
 ): Kernel[] | null {
   if (shape.stride > 1) return null
-  const commonOperands = { shape, weight: weight.offset, bias: null }
-  const name = gelu ? 'conv input gradient, gelu gradient' : 'conv input gradient'
   return generateImplicitGemm(
     {
-      ...commonOperands,
-      name,
+      name: 'conv input gradient',
+      shape,
+      weight: weight.offset,
+      bias: null,
       input: dy,
-      output: gelu?.dx ?? dx,
+      output: dx,
       addend,
       direction: -1,
-      geluInput: gelu?.x,
+      ...(next?.op === 'gelu-gradient' && {
+        name: 'conv input gradient, gelu gradient',
+        output: next.dx,
+        geluInput: next.x,
+      }),
+      ...(next?.op === 'batch-norm-gradient' && {
+        name: 'conv input gradient, batch products',
+        output: next.dz,
+        norm: next,
+      }),
     },
     tiles,
   )
+}
+
+/** Returns how the workgroups of a convolution divide the rows of the BatchNorm that follows it. */
+export function findSlabs({ batch, positions, channels }: ChannelShape, tiles: Tiles): Slabs {
+  const { down, pixels } = chooseTile(batch * positions, channels, tiles.maxGemmPixels)
+  return { count: Math.ceil((batch * positions) / (down * pixels)), rows: down * pixels }
 }
 
 /**
@@ -112,10 +147,9 @@ export function convInputGradient(
  * all taps. That im2col matrix is never stored (implicit GEMM): a workgroup loads a few channels of
  * one tap at a time into shared memory, and loads the next ones while it computes.
  */
-function generateImplicitGemm(
-  { name, shape, input, output, weight, bias, addend, direction, gelu, geluInput }: GemmOperands,
-  tiles: Tiles,
-): Kernel[] | null {
+function generateImplicitGemm(operands: GemmOperands, tiles: Tiles): Kernel[] | null {
+  const { name, shape, input, output, weight, bias, addend, direction } = operands
+  const { gelu, geluInput, norm } = operands
   const { batch, kernel, stride, pad } = shape
   const outputSize = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
   const [source, target] = direction === 1 ? [shape, outputSize] : [outputSize, shape]
@@ -202,10 +236,12 @@ ${repeatLines(weightsPerLane, (j) => `b${j} = load_w(from${j} + weightStep);`)}
 ${repeatLines(4, (k) => `let w${k}_${v} = vec4f(${[0, 1, 2, 3].map((c) => `t${c}_${v}.${'xyzw'[k]}`).join(', ')});`)}`
   }
 
+  const normSums = norm && describeNormSums(norm, tile)
   const storeOutput = (p: number, v: number) => {
     const at = `to + ${v * lanesAcross}`
     return `{
-let value = sum${p}_${v}${addend ? ` + load_addend(${at})` : ''};
+var value = sum${p}_${v}${addend ? ` + load_addend(${at})` : ''};
+${normSums?.addValue(p, v, at) ?? ''}
 ${geluInput ? `let x = load_geluInput(${at});` : ''}
 store_output(${at}, value${geluInput ? ` * ${geluSlopeExpression('x')}` : ''});
 ${gelu ? `store_gelu(${at}, ${geluExpression('value')});` : ''}
@@ -222,7 +258,9 @@ ${gelu ? `store_gelu(${at}, ${geluExpression('value')});` : ''}
         ...(geluInput && { geluInput: { memory: geluInput, type: 'vec4f' as const } }),
         output: { memory: output, type: 'vec4f', writes: true },
         ...(gelu && { gelu: { memory: gelu, type: 'vec4f' as const, writes: true as const } }),
+        ...normSums?.buffers,
       },
+      partial: norm && Math.ceil(rows / tileRows) * 2 * target.channels,
       integers: {
         height: source.height,
         width: source.width,
@@ -244,6 +282,7 @@ ${gelu ? `store_gelu(${at}, ${geluExpression('value')});` : ''}
             'vec4f',
             direction === 1 ? STEP_CHANNELS * tileVectors : 4 * tileVectors * PADDED_ROW_VECTORS,
           ),
+          ...normSums?.shared,
         },
       },
       loops: [steps],
@@ -286,15 +325,78 @@ ${repeatLines(vectorsPerLane, (v) => repeatLines(4, (k) => `sum${p}_${v} += x${p
 }`,
 )}
 }
+${normSums?.begin ?? ''}
 ${repeatLines(
   pixelsPerLane,
   (p) => `if (begin + down + ${p * lanesDown} < g.rows) {
 let to = (begin + down + ${p * lanesDown}) * g.outChannels + first + across;
 ${repeatLines(vectorsPerLane, (v) => storeOutput(p, v))}
 }`,
-)}`,
+)}
+${normSums?.end ?? ''}`,
     },
   ]
+}
+
+/**
+ * Returns the WGSL with which a workgroup does the first stage of a BatchNorm (../batch-norm.ts) for
+ * its tile, while the values are still in registers. `begin` and `end` surround the stores, and
+ * `addValue` comes before each of them.
+ */
+function describeNormSums(norm: FusedNorm, { down, across, pixels, vectors }: WorkgroupTile) {
+  const { shared, sum: sumOverTile } = describeColumnSums('vec4f', across, down)
+  const column = (v: number) => `first + across + ${v * across}`
+  const partial = { memory: 'partial', type: 'vec4f', writes: true } as const
+  const declareSums = repeatLines(
+    vectors,
+    (v) => `var total${v} = vec4f();\nvar products${v} = vec4f();`,
+  )
+  const storeSums = `if (down == 0) {
+${repeatLines(
+  vectors,
+  (v) => `store_partial(group / blocks * 2 * g.outChannels + ${column(v)}, total${v});
+store_partial((group / blocks * 2 + 1) * g.outChannels + ${column(v)}, products${v});`,
+)}
+}`
+  if (norm.op === 'batch-norm') {
+    const addSquare = (p: number, v: number) =>
+      `if (begin + down + ${p * down} < g.rows) { let d = sum${p}_${v} - total${v}; products${v} += d * d; }`
+    return {
+      shared,
+      buffers: { partial },
+      begin: declareSums,
+      addValue: (p: number, v: number) => `sum${p}_${v} = value;\ntotal${v} += value;`,
+      end: `${repeatLines(
+        vectors,
+        (v) => `${sumOverTile(`total${v}`)}
+total${v} /= f32(min(${down * pixels}, g.rows - begin));
+${repeatLines(pixels, (p) => addSquare(p, v))}
+${sumOverTile(`products${v}`)}`,
+      )}
+${storeSums}`,
+    }
+  }
+  const loadMean = (channel: string) => `load_statistics(${channel} * 2)`
+  return {
+    shared,
+    buffers: {
+      x: { memory: norm.x, type: 'vec4f' },
+      ...(norm.relu && { y: { memory: norm.y, type: 'vec4f' } }),
+      statistics: { memory: norm.statistics, type: 'f32' },
+      partial,
+    } satisfies Kernel['buffers'],
+    begin: `${declareSums}
+${repeatLines(vectors, (v) => `let mean${v} = ${gatherChannels(4, column(v), loadMean)};`)}`,
+    addValue: (
+      _: number,
+      v: number,
+      at: string,
+    ) => `${norm.relu ? `value = select(vec4f(), value, load_y(${at}) > vec4f());` : ''}
+total${v} += value;
+products${v} += value * (load_x(${at}) - mean${v});`,
+    end: `${repeatLines(vectors, (v) => sumOverTile(`total${v}`) + sumOverTile(`products${v}`))}
+${storeSums}`,
+  }
 }
 
 /**

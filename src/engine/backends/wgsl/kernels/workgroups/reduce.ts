@@ -62,3 +62,27 @@ workgroupBarrier();
 let ${name} = ${sumElements(`${name}Parts`, subgroupCount)};`,
   }
 }
+
+/**
+ * For a workgroup whose lanes form a grid of `down` rows and `across` columns, both powers of two.
+ * `sum` returns WGSL that replaces a variable by its sum over the lanes of the same column.
+ */
+export function describeColumnSums(type: string, across: number, down: number) {
+  // With two stages of about equal length, no lane reads many values.
+  const reducingRows = 1 << ((31 - Math.clz32(down)) >> 1)
+  const addElements = (count: number, element: (k: number) => string) =>
+    Array.from({ length: count }, (_, k) => element(k)).join(' + ')
+  const reducingLanes = reducingRows * across
+  return {
+    shared: {
+      columnTerms: arrayType(type, down * across),
+      columnSums: arrayType(type, reducingLanes),
+    },
+    sum: (name: string) => `
+columnTerms[lane] = ${name};
+workgroupBarrier();
+if (lane < ${reducingLanes}) { columnSums[lane] = ${addElements(down / reducingRows, (k) => `columnTerms[lane + ${k * reducingLanes}]`)}; }
+workgroupBarrier();
+${name} = ${addElements(reducingRows, (k) => `columnSums[lane % ${across} + ${k * across}]`)};`,
+  }
+}

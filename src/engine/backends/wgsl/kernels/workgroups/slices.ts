@@ -1,12 +1,13 @@
 /*
- * A *slice* is one workgroup's partial sum of a parameter's gradient, so that many workgroups can
- * compute one gradient (split-K). A single dispatch at the end of the step adds up the slices of
+ * A *slice* is a partial sum of a parameter's gradient, so that many threads can compute
+ * one gradient (split-K). A single dispatch at the end of the step adds up the slices of
  * all parameters, always in the same order.
  */
 
 import type { Parameter } from '../../../../models/types.ts'
 import type { Region } from '../../../../plan/operations.ts'
 import { arrayType, type Kernel } from '../../kernel.ts'
+import type { Tiles } from '../../tiles.ts'
 
 /**
  * In the final sum, a workgroup takes this many vectors of four floats. Several lanes (threads)
@@ -14,7 +15,10 @@ import { arrayType, type Kernel } from '../../kernel.ts'
  */
 const VECTORS_PER_WORKGROUP = 32
 const FLOATS_PER_WORKGROUP = VECTORS_PER_WORKGROUP * 4
-/** The number of integers in a workgroup's entry in `GradientSlices.table`. */
+/**
+ * The table of the final sum has an entry for each workgroup. It says where the slices are, how far
+ * apart and how many, where their sum goes, and how many floats it has.
+ */
 const ENTRY_INTEGERS = 5
 
 /**
@@ -24,7 +28,7 @@ const ENTRY_INTEGERS = 5
 export class GradientSlices {
   /** The number of floats that are reserved so far. */
   private floats = 0
-  private readonly entries: number[] = []
+  private entries: number[] = []
   /** The loop iterations of a lane in the final sum, added up over all workgroups. */
   private rounds = 0
   /** number of floats that the final sum reads */
@@ -33,8 +37,8 @@ export class GradientSlices {
   /** number of lanes that share a vector */
   private readonly lanesPerVector: number
 
-  constructor(lanes: number) {
-    this.lanesPerVector = lanes / VECTORS_PER_WORKGROUP
+  constructor({ usesWorkgroupMemory, lanes }: Tiles) {
+    this.lanesPerVector = usesWorkgroupMemory ? lanes / VECTORS_PER_WORKGROUP : 1
   }
 
   /**
@@ -74,29 +78,34 @@ export class GradientSlices {
     return this.reluMaskOffsets.get(region) ?? null
   }
 
-  /**
-   * The table that the final sum reads. Each entry says where the slices are, how far apart and how
-   * many, where their sum goes, and how many floats it has.
-   */
-  get table(): Int32Array<ArrayBuffer> {
-    return Int32Array.from(this.entries)
-  }
-
   get size(): number {
     return this.floats
   }
 
-  /** Returns the kernel of the final sum in a list, which is empty if no kernel has left slices. */
+  /**
+   * Returns the kernel that adds up all slices that were reserved since the last call. The list is
+   * empty if there are none.
+   */
   generateFinalSum(): Kernel[] {
-    const { lanesPerVector } = this
-    const workgroupCount = this.entries.length / ENTRY_INTEGERS
+    const { lanesPerVector, entries, rounds, sliceFloats } = this
+    const workgroupCount = entries.length / ENTRY_INTEGERS
     if (workgroupCount === 0) return []
+    this.entries = []
+    this.rounds = 0
+    this.sliceFloats = 0
+    const lanes = VECTORS_PER_WORKGROUP * lanesPerVector
+    const isShared = lanesPerVector > 1
+    const sumOverLanes = `
+rows[lane] = sum;
+workgroupBarrier();
+if (lane >= ${VECTORS_PER_WORKGROUP}) { return; }
+for (var row = 1; row < ${lanesPerVector}; row++) { sum += rows[lane + row * ${VECTORS_PER_WORKGROUP}]; }`
     return [
       {
         name: 'sum of slices',
         buffers: {
-          slices: { memory: 'slices', type: 'vec4f', floats: this.sliceFloats },
-          sums: { memory: 'sums', type: 'i32' },
+          slices: { memory: 'slices', type: 'vec4f', floats: sliceFloats },
+          entries: { memory: 'entries', type: 'i32' },
           gradient: {
             memory: 'gradient',
             type: 'f32',
@@ -105,26 +114,24 @@ export class GradientSlices {
           },
         },
         integers: {},
-        threads: workgroupCount * VECTORS_PER_WORKGROUP * lanesPerVector,
-        workgroup: {
-          size: VECTORS_PER_WORKGROUP * lanesPerVector,
-          shared: { rows: arrayType('vec4f', VECTORS_PER_WORKGROUP * lanesPerVector) },
-        },
-        loops: [this.rounds / workgroupCount],
+        entries,
+        threads: workgroupCount * lanes,
+        ...(isShared && {
+          workgroup: { size: lanes, shared: { rows: arrayType('vec4f', lanes) } },
+        }),
+        loops: [rounds / workgroupCount],
         body: `
-let entry = group * ${ENTRY_INTEGERS};
+${isShared ? '' : `let group = i / ${lanes};\nlet lane = i % ${lanes};`}
+let entry = g.entries + group * ${ENTRY_INTEGERS};
 let column = lane % ${VECTORS_PER_WORKGROUP};
-let left = load_sums(entry + 4) - column * 4;
+let first = load_entries(entry) + column;
+let stride = load_entries(entry + 1);
+let left = load_entries(entry + 4) - column * 4;
+let count = select(0, load_entries(entry + 2), left > 0);
 var sum = vec4f();
-if (left > 0) {
-  for (var slice = lane / ${VECTORS_PER_WORKGROUP}; slice < load_sums(entry + 2); slice += ${lanesPerVector}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
-}
-rows[lane] = sum;
-workgroupBarrier();
-if (lane < ${VECTORS_PER_WORKGROUP} && left > 0) {
-  for (var row = 1; row < ${lanesPerVector}; row++) { sum += rows[lane + row * ${VECTORS_PER_WORKGROUP}]; }
-  for (var c = 0; c < min(left, 4); c++) { store_gradient(load_sums(entry + 3) + lane * 4 + c, sum[c]); }
-}`,
+for (var slice = lane / ${VECTORS_PER_WORKGROUP}; slice < count; slice += ${lanesPerVector}) { sum += load_slices(first + slice * stride); }
+${isShared ? sumOverLanes : ''}
+for (var c = 0; c < min(left, 4); c++) { store_gradient(load_entries(entry + 3) + lane * 4 + c, sum[c]); }`,
       },
     ]
   }
