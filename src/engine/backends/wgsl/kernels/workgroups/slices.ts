@@ -102,7 +102,7 @@ if (lane >= ${VECTORS_PER_WORKGROUP}) { return; }
 for (var row = 1; row < ${lanesPerVector}; row++) { sum += rows[lane + row * ${VECTORS_PER_WORKGROUP}]; }`
     return [
       {
-        name: 'sum of slices',
+        name: isShared ? 'sum of slices' : 'plain sum of slices',
         buffers: {
           slices: { memory: 'slices', type: 'vec4f', floats: sliceFloats },
           entries: { memory: 'entries', type: 'i32' },
