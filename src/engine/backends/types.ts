@@ -44,12 +44,21 @@ export interface EvaluationResult {
   lossSum: number
 }
 
+/** A forward pass in evaluation mode that pauses before BatchNorm layers, for their calibration. */
+export interface PausedPass {
+  /**
+   * Continues up to the layer whose running mean begins at this offset of the state. Layers must be
+   * requested in the order that `fuseLayers` gives them.
+   */
+  continueTo(meanOffset: number): Promise<LayerInput>
+  dispose(): void
+}
+
 /**
- * A forward pass in evaluation mode that pauses before BatchNorm layers. Each call continues up to
- * the layer whose running mean begins at this offset of the state, and resolves with that layer's
- * input. Layers must be requested in the order that `fuseLayers` gives them.
+ * The input of a BatchNorm: its `values`, with the channel as their last axis. Reading these from a
+ * GPU would be slow, so it gives the `moments`: the mean of each channel, and then the mean squares.
  */
-export type PausedPass = (meanOffset: number) => Promise<Float32Array>
+export type LayerInput = { values: Float32Array } | { moments: Float32Array }
 
 /** Computes loss and gradient of one model on one backend. */
 export interface ModelRunner {
@@ -77,8 +86,8 @@ export interface ModelRunner {
    */
   loss(): Promise<number>
   /**
-   * Number of steps to give to a GPU before waiting for the loss of the first, so that it never
-   * runs out of work. 0 if gradients are computed immediately.
+   * Number of steps or evaluated batches to give to a GPU before waiting for the result of the
+   * first, so that it never runs out of work. 0 if results are computed immediately.
    */
   readonly stepsAhead: number
   /**
@@ -96,18 +105,8 @@ export interface ModelRunner {
    * row-major. Does not change the state.
    */
   logits(parameters: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
-  /**
-   * Begins a forward pass that can pause. Absent if the engine cannot keep a pass's values while it
-   * computes something else.
-   */
-  beginPass?(parameters: Vector, batch: Batch): PausedPass
-  /**
-   * Computes a batch in evaluation mode up to the BatchNorm whose running mean begins at this
-   * offset of the state. Resolves with the mean of each channel of its input, followed by the mean
-   * squares. Only GPU runners have this method, because reading the input itself back from a GPU
-   * would be slow.
-   */
-  measureMoments?(parameters: Vector, batch: Batch, meanOffset: number): Promise<Float32Array>
+  /** Begins a forward pass that can pause. Other work may be computed while it does. */
+  beginPass(parameters: Vector, batch: Batch): PausedPass
   /**
    * Prepares for training with such batches: compiles, and tests itself. Resolves with the result
    * of the test, or null if no test is needed.

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { chooseBackend } from '../backends/choose.ts'
 import { openBackend } from '../backends/index.ts'
+import type { ModelRunner } from '../backends/types.ts'
 import { randomStream } from '../base/random.ts'
 import { buildModel } from '../models/index.ts'
 import { initialParameters, initialState } from '../models/initialize.ts'
@@ -83,7 +84,16 @@ it.each([
       return runner.state?.read()
     }
     const withoutPausing = {
-      runner: (model: Model) => ({ ...backend.runner(model), beginPass: undefined }),
+      runner(model: Model): ModelRunner {
+        const runner = backend.runner(model)
+        return {
+          ...runner,
+          beginPass: (...input) => ({
+            continueTo: (meanOffset) => runner.beginPass(...input).continueTo(meanOffset),
+            dispose() {},
+          }),
+        }
+      },
     }
     const statistics = await measure(backend)
     expect(statistics).not.toEqual(initialState(model))

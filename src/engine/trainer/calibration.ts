@@ -7,13 +7,13 @@
  */
 
 import { sliceBatch, splitForEvaluation } from '../backends/parts.ts'
-import type { Backend, ModelRunner } from '../backends/types.ts'
+import type { Backend, LayerInput, ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
-import { yieldToMessages } from '../base/yield.ts'
 import type { Examples } from '../data/shard.ts'
 import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
 import { fuseLayers } from '../plan/fuse.ts'
+import { computeAhead } from './compute-ahead.ts'
 
 export interface CalibrationParts {
   backend: Pick<Backend, 'runner'>
@@ -26,13 +26,12 @@ export interface CalibrationParts {
   average(values: Float32Array): Promise<void>
 }
 
-const IMAGES_PER_BATCH = 16
 /**
- * On a CPU, a forward pass can pause at a BatchNorm layer and continue later. This limits the
- * memory of all paused passes. Batches that do not fit are recomputed from the pixels for every
- * layer.
+ * A forward pass pauses at each BatchNorm layer and continues later. The memory of all paused passes
+ * is limited to this many bytes for each image of a batch, which is 32 MiB on a CPU and 256 MiB on a
+ * GPU. Batches that do not fit are recomputed from the pixels for every layer.
  */
-const MAX_PAUSED_BYTES = 32 * 2 ** 20
+const MAX_PAUSED_BYTES_PER_BATCH_IMAGE = 2 * 2 ** 20
 
 /**
  * Replaces the runner's statistics by those of the model with these parameters. All workers must
@@ -46,20 +45,27 @@ export async function calibrate(parts: CalibrationParts, parameters: Vector): Pr
   // A temporary runner gets the new statistics layer by layer. The worker's own runner keeps the
   // old ones until all layers are measured.
   const runner = parts.backend.runner(model)
+  const pausedPasses = batches
+    .slice(0, countPausableBatches(model))
+    .map((batch) => runner.beginPass(parameters, batch))
+  async function computeInput(batchIndex: number, meanOffset: number): Promise<LayerInput> {
+    if (batchIndex < pausedPasses.length) return pausedPasses[batchIndex].continueTo(meanOffset)
+    const pass = runner.beginPass(parameters, batches[batchIndex])
+    return pass.continueTo(meanOffset).finally(() => pass.dispose())
+  }
   try {
-    const measureLayer = runner.measureMoments
-      ? prepareOnGpu(runner.measureMoments, parameters, batches)
-      : prepareOnCpu(parts.backend, runner, parameters, batches)
-    for (const { node, inputs } of fuseLayers(model)) {
+    for (const { node } of fuseLayers(model)) {
       const { layer } = node
       // `momentum` is the momentum of the running statistics. With 0, they never change.
       if (layer.op !== 'batch-norm' || layer.momentum === 0) continue
       runner.state?.write(statistics)
       const moments = new ChannelMoments(layer.mean.size)
-      await measureLayer(
-        { inputNode: inputs[0], meanOffset: layer.mean.offset, statistics },
-        moments,
+      const inputs = computeAhead(runner, [...batches.keys()], (batchIndex) =>
+        computeInput(batchIndex, layer.mean.offset),
       )
+      for await (const [batchIndex, input] of inputs)
+        if ('values' in input) moments.add(input.values)
+        else moments.addMeans(input.moments, batches[batchIndex].labels.length)
       const means = moments.computeMeans()
       // A personal layer is never shared, so its statistics belong to this worker alone.
       if (layer.mean.group !== 'personal') await parts.average(means)
@@ -73,64 +79,10 @@ export async function calibrate(parts: CalibrationParts, parameters: Vector): Pr
       }
     }
   } finally {
+    for (const pass of pausedPasses) pass.dispose()
     runner.dispose()
   }
   state.write(statistics)
-}
-
-/** A BatchNorm, and the model's state with the new statistics of all layers before it. */
-interface CalibratedLayer {
-  /** The index of the node whose output this layer normalizes. */
-  inputNode: number
-  /** The offset of this layer's running mean in the model's state, which identifies the layer. */
-  meanOffset: number
-  statistics: Float32Array
-}
-
-/** Computes a layer's input for all batches, and adds it to the moments. */
-type MeasureLayer = (layer: CalibratedLayer, moments: ChannelMoments) => Promise<void>
-
-/** All batches are submitted before any is awaited, so a layer needs only one read-back. */
-function prepareOnGpu(
-  measureMoments: NonNullable<ModelRunner['measureMoments']>,
-  parameters: Vector,
-  batches: Batch[],
-): MeasureLayer {
-  return async ({ meanOffset }, moments) => {
-    const means = await Promise.all(
-      batches.map((batch) => measureMoments(parameters, batch, meanOffset)),
-    )
-    for (const [index, { labels }] of batches.entries())
-      moments.addMeans(means[index], labels.length)
-  }
-}
-
-/**
- * Keeps a paused forward pass for as many batches as fit into memory, and recomputes the others.
- */
-function prepareOnCpu(
-  backend: CalibrationParts['backend'],
-  { model, beginPass }: ModelRunner,
-  parameters: Vector,
-  batches: Batch[],
-): MeasureLayer {
-  const pausedCount = beginPass ? countPausableBatches(model) : 0
-  const pausedPasses = batches
-    .slice(0, pausedCount)
-    .flatMap((batch) => beginPass?.(parameters, batch) ?? [])
-  return async ({ inputNode, meanOffset, statistics }, moments) => {
-    for (const continuePassTo of pausedPasses) {
-      await yieldToMessages()
-      moments.add(await continuePassTo(meanOffset))
-    }
-    const modelUpToLayer = truncateModel(model, inputNode)
-    await addOutputs(
-      moments,
-      backend,
-      { model: modelUpToLayer, parameters, statistics },
-      batches.slice(pausedCount),
-    )
-  }
 }
 
 function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[] {
@@ -140,7 +92,8 @@ function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[
     images: { bytes: images, crops: new Int8Array(3 * labels.length), table },
     labels,
   }
-  return splitForEvaluation(labels.length, IMAGES_PER_BATCH).map((part) =>
+  // A paused pass holds two activations, so its batch is half that of an evaluation.
+  return splitForEvaluation(labels.length, Math.ceil(runner.evaluationBatch / 2)).map((part) =>
     sliceBatch(runner.model, wholeBatch, part),
   )
 }
@@ -148,28 +101,8 @@ function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[
 /** A paused pass holds about two float32 activations: a layer's input, and a residual. */
 function countPausableBatches({ nodes }: Model): number {
   const sizes = nodes.map(({ shape }) => shape.reduce((size, length) => size * length, 1))
-  const bytesPerBatch = 2 * Float32Array.BYTES_PER_ELEMENT * IMAGES_PER_BATCH * Math.max(...sizes)
-  return Math.floor(MAX_PAUSED_BYTES / bytesPerBatch)
-}
-
-/** Computes a model from the pixels on, and adds its outputs to the moments. */
-async function addOutputs(
-  moments: ChannelMoments,
-  backend: CalibrationParts['backend'],
-  { model, parameters, statistics }: { model: Model; parameters: Vector; statistics: Float32Array },
-  batches: Batch[],
-): Promise<void> {
-  if (batches.length === 0) return
-  const runner = backend.runner(model)
-  try {
-    runner.state?.write(statistics)
-    for (const batch of batches) {
-      await yieldToMessages()
-      moments.add(await runner.logits(parameters, batch, 'evaluation'))
-    }
-  } finally {
-    runner.dispose()
-  }
+  const bytesPerImage = 2 * Float32Array.BYTES_PER_ELEMENT * Math.max(...sizes)
+  return Math.floor(MAX_PAUSED_BYTES_PER_BATCH_IMAGE / bytesPerImage)
 }
 
 class ChannelMoments {
@@ -201,17 +134,4 @@ class ChannelMoments {
   computeMeans(): Float32Array {
     return Float32Array.from(this.sums, (sum) => sum / this.count)
   }
-}
-
-const truncatedModels = new WeakMap<Model, Model[]>()
-
-/**
- * Returns the model up to and including this node. The result is cached, so that workers in one
- * process share its compiled code.
- */
-function truncateModel(model: Model, node: number): Model {
-  const modelsByLastNode = truncatedModels.get(model) ?? []
-  truncatedModels.set(model, modelsByLastNode)
-  modelsByLastNode[node] ??= { ...model, nodes: model.nodes.slice(0, node + 1) }
-  return modelsByLastNode[node]
 }

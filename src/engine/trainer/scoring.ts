@@ -4,15 +4,16 @@
  * per example: 1, or for text the length of its context.
  */
 
+import { splitForEvaluation } from '../backends/parts.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import { divideOrZero, sum } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
-import { yieldToMessages } from '../base/yield.ts'
 import { buildAllWindowsBatch, countWindowsPerPassage } from '../data/passages.ts'
 import type { Examples } from '../data/shard.ts'
 import type { ViewCount } from '../data/stored-images.ts'
 import { countCharacters } from '../data/vocabulary.ts'
 import type { Model } from '../models/types.ts'
+import { computeAhead } from './compute-ahead.ts'
 import type { Predictions } from './insight.ts'
 import {
   computeBalancedAccuracy,
@@ -74,9 +75,9 @@ export async function scoreModel(
   const probabilities = new Float32Array(end - start)
   const valuesPerExample = test.images.length / test.labels.length
   let lossSum = 0
-  for (let batchStart = start; batchStart < end; batchStart += runner.evaluationBatch) {
-    await yieldToMessages()
-    const batchSize = Math.min(runner.evaluationBatch, end - batchStart)
+  const batches = splitForEvaluation(end - start, runner.evaluationBatch)
+  const results = computeAhead(runner, batches, ({ first, count: batchSize }) => {
+    const batchStart = start + first
     const bytes = test.images.subarray(
       batchStart * valuesPerExample,
       (batchStart + batchSize) * valuesPerExample,
@@ -84,19 +85,21 @@ export async function scoreModel(
     // A crop has three numbers for each image. Zeros leave the image as it is.
     const images = { bytes, crops: new Int8Array(batchSize * 3), table }
     const labels = test.labels.subarray(batchStart, batchStart + batchSize)
-    const result = await (views && views.count > 1
+    return views && views.count > 1
       ? evaluateViews(runner, parameters, { images, labels }, views)
       : runner.evaluate(parameters, {
           images,
           labels,
           targets: test.targets?.subarray(batchStart, batchStart + batchSize),
           mode: parts.foldsBatchNorm ? 'folded' : undefined,
-        }))
-    labels.forEach((label, i) => {
-      confusion[label * classCount + result.predictions[i]]++
+        })
+  })
+  for await (const [{ first }, result] of results) {
+    result.predictions.forEach((prediction, i) => {
+      confusion[test.labels[start + first + i] * classCount + prediction]++
     })
-    predictedClasses.set(result.predictions, batchStart - start)
-    probabilities.set(result.probabilities, batchStart - start)
+    predictedClasses.set(result.predictions, first)
+    probabilities.set(result.probabilities, first)
     lossSum += result.lossSum
   }
   // For regression, `probabilities` holds the predicted values.
@@ -128,17 +131,19 @@ async function scoreText(
   )
   let lossSum = 0
   let testedCount = 0
-  for (let batchStart = start; batchStart < end; batchStart += passagesPerBatch) {
-    await yieldToMessages()
-    const batchEnd = Math.min(batchStart + passagesPerBatch, end)
+  const batches = splitForEvaluation(end - start, passagesPerBatch)
+  const results = computeAhead(runner, batches, async ({ first, count }) => {
+    const batchStart = start + first
     const batch = buildAllWindowsBatch(
-      test.images.subarray(batchStart * valuesPerExample, batchEnd * valuesPerExample),
+      test.images.subarray(batchStart * valuesPerExample, (batchStart + count) * valuesPerExample),
       contextLength,
     )
-    const result = await runner.evaluate(parameters, batch)
-    const predictionsPerPassage = batch.labels.length / (batchEnd - batchStart)
+    return { batch, result: await runner.evaluate(parameters, batch) }
+  })
+  for await (const [{ first, count }, { batch, result }] of results) {
+    const predictionsPerPassage = batch.labels.length / count
     for (const [i, token] of batch.labels.entries()) {
-      const author = test.labels[batchStart + Math.floor(i / predictionsPerPassage)]
+      const author = test.labels[start + first + Math.floor(i / predictionsPerPassage)]
       confusion[2 * author + (result.predictions[i] === token ? CORRECT_COLUMN : WRONG_COLUMN)]++
     }
     lossSum += result.lossSum

@@ -91,7 +91,7 @@ export class PartComputer {
   beginPass(parameters: SimdVector, part: Batch): PausedPass {
     let nextIndex = 0
     let savedValues = new Map<Region, Float32Array>()
-    return async (batchNormMeanOffset) => {
+    const continueTo = async (batchNormMeanOffset: number) => {
       const cpuPlan = await this.plans.get(this.model, countExamples(this.model, part), 'logits', {
         mode: 'evaluation',
       })
@@ -104,8 +104,9 @@ export class PartComputer {
       for (const step of steps) if (dueSteps.has(step)) step.run(addresses)
       nextIndex = pausePoint.index
       savedValues = new Map(pausePoint.live.map((region) => [region, viewRegion(region).slice()]))
-      return savedValues.get(pausePoint.input) as Float32Array
+      return { values: savedValues.get(pausePoint.input) as Float32Array }
     }
+    return { continueTo, dispose: () => savedValues.clear() }
   }
 
   /** Evaluates at most EVALUATION_PART_SIZE images. @returns the plan's results */

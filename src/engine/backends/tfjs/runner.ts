@@ -8,7 +8,7 @@ import * as tf from '@tensorflow/tfjs'
 import type { Vector } from '../../base/vector.ts'
 import { type Batch, normalizeImages } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
-import type { Base, Mode, Model, StateSlot } from '../../models/types.ts'
+import type { Base, Mode, Model, Node, StateSlot } from '../../models/types.ts'
 import { acquireBaseWeights, unpackBaseWeights } from '../base-weights.ts'
 import { PartwiseGradient } from '../partwise-gradient.ts'
 import { countExamples } from '../plans.ts'
@@ -38,8 +38,9 @@ export function createTfjsRunner(model: Model): ModelRunner {
     batch: Batch,
     mode: Mode,
     replaceState: LayerContext['replaceState'] = () => {},
+    nodes = model.nodes,
   ) =>
-    runForward(model, [...parameters, ...(frozenWeights?.copy ?? [])], batch, {
+    runForward({ ...model, nodes }, [...parameters, ...(frozenWeights?.copy ?? [])], batch, {
       mode,
       seeds: batch.seeds,
       state: ({ offset, size }) => tf.slice((state as TfjsVector).tensor, offset, size),
@@ -127,6 +128,23 @@ export function createTfjsRunner(model: Model): ModelRunner {
       logits.dispose()
       return values
     },
+
+    // This backend keeps no values between calls, so each layer starts from the pixels.
+    beginPass: (parameterVector, batch) => ({
+      async continueTo(meanOffset) {
+        const { inputs } = model.nodes.find(
+          ({ layer }) => layer.op === 'batch-norm' && layer.mean.offset === meanOffset,
+        ) as Node
+        const nodes = model.nodes.slice(0, inputs[0] + 1)
+        const input = tf.tidy(() =>
+          forward(splitIntoTensors(model, parameterVector), batch, 'evaluation', undefined, nodes),
+        )
+        const values = Float32Array.from(await input.data())
+        input.dispose()
+        return { values }
+      },
+      dispose() {},
+    }),
 
     prepare: async () => null,
 

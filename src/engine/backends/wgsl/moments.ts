@@ -3,40 +3,83 @@
  * that compute batch statistics in training, so only two numbers per channel are read back.
  */
 
-import type { Operation, OperationOf } from '../../plan/operations.ts'
-import type { Commands } from './commands.ts'
+import { sum } from '../../base/sums.ts'
+import type { Operation, OperationOf, Region } from '../../plan/operations.ts'
+import { findStop } from '../../plan/stops.ts'
+import type { PausedPass } from '../types.ts'
+import type { BufferPosition, Commands } from './commands.ts'
 import type { GpuPlan } from './compiled.ts'
+import { isFloat16 } from './float16-storage.ts'
 import { type NetworkInput, recordNetworks } from './training-steps.ts'
 
 /**
- * Resolves with the mean of each channel, followed by the mean squares.
- * @param compiled a plan for the purpose `calibration`
- * @param meanOffset where the BatchNorm's running mean begins in the model's state
+ * Begins a forward pass that pauses at each BatchNorm. Other passes share the plan's memory, so this
+ * one copies its live values to a buffer of its own at each pause, and back when it continues.
+ * @param getPlan resolves with a plan for the purpose `calibration`
  */
-export async function measureMoments(
+export function beginCalibrationPass(
   commands: Commands,
-  compiled: GpuPlan,
+  getPlan: () => Promise<GpuPlan>,
   input: NetworkInput,
-  meanOffset: number,
-): Promise<Float32Array> {
-  const measurement = compiled.plan.operations
-    .filter(isMeasurement)
-    .find(({ mean }) => mean.offset === meanOffset)
-  if (!measurement) throw new Error(`the plan measures no BatchNorm with its mean at ${meanOffset}`)
+): PausedPass {
+  let nextIndex = 0
+  let savedBuffer: GPUBuffer | null = null
+  let savedRegions: { region: Region; position: BufferPosition }[] = []
 
-  const last = compiled.dispatches.findLastIndex(({ operation }) => operation === measurement)
-  const dispatches = compiled.dispatches
-    .slice(0, last + 1)
-    .filter(({ operation }) => operation === measurement || !isMeasurement(operation))
-  recordNetworks(commands, { ...compiled, dispatches }, [input])
+  function save({ locate }: GpuPlan, regions: Region[]): void {
+    const bytes = sum(regions.map(countBytes))
+    if (!savedBuffer || savedBuffer.size < bytes) {
+      if (savedBuffer) commands.destroy(savedBuffer)
+      savedBuffer = commands.createBuffer(bytes, undefined, 'paused pass')
+    }
+    savedRegions = []
+    let offset = 0
+    for (const region of regions) {
+      const position = { buffer: savedBuffer, offset }
+      commands.copy(locate(region), position, countBytes(region))
+      savedRegions.push({ region, position })
+      offset += countBytes(region)
+    }
+  }
 
-  const { statistics, epsilon } = measurement
-  const bytes = await commands.read(compiled.locate(statistics), statistics.size * 4)
-  return toMoments(new Float32Array(bytes), epsilon)
+  function resume({ plan, locate, dispatches }: GpuPlan): void {
+    commands.copy(input.parameters, locate('parameters'), plan.model.size * 4)
+    if (input.state) commands.copy(input.state, locate('state'), plan.model.stateSize * 4)
+    for (const { region, position } of savedRegions)
+      commands.copy(position, locate(region), countBytes(region))
+    for (const { pipeline, group, grid, flops } of dispatches) {
+      commands.dispatch(pipeline, group, grid)
+      commands.countFlops(flops)
+    }
+  }
+
+  return {
+    async continueTo(meanOffset) {
+      const compiled = await getPlan()
+      const { operations } = compiled.plan
+      const { index, live } = findStop(compiled.plan, meanOffset)
+      const measurement = operations[index] as OperationOf<'batch-norm'>
+      const dueOperations = new Set<Operation | null>(operations.slice(nextIndex, index + 1))
+      const dispatches = compiled.dispatches.filter(({ operation }) => dueOperations.has(operation))
+      if (nextIndex === 0) recordNetworks(commands, { ...compiled, dispatches }, [input])
+      else resume({ ...compiled, dispatches })
+      nextIndex = index + 1
+      save(compiled, live)
+
+      const { statistics, epsilon } = measurement
+      const bytes = await commands.read(compiled.locate(statistics), statistics.size * 4)
+      return { moments: toMoments(new Float32Array(bytes), epsilon) }
+    },
+
+    dispose() {
+      if (savedBuffer) commands.destroy(savedBuffer)
+    },
+  }
 }
 
-const isMeasurement = (operation: Operation | null): operation is OperationOf<'batch-norm'> =>
-  operation?.op === 'batch-norm' && operation.from === 'batch'
+/** Copies between buffers move whole words. */
+const countBytes = (region: Region): number =>
+  4 * Math.ceil(region.size / (isFloat16(region) ? 2 : 1))
 
 /** @param statistics for each channel, its mean and 1 / sqrt(variance + epsilon) */
 function toMoments(statistics: Float32Array, epsilon: number): Float32Array {

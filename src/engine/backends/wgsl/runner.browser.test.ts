@@ -1,8 +1,9 @@
 // @module-tag long
 
-import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createBenchBatch } from '../../../extras/measure/device/device-speed.ts'
 import { randomStream } from '../../base/random.ts'
+import { relativeError, sum } from '../../base/sums.ts'
 import { countImageBytes, type ImageShape } from '../../data/dataset.ts'
 import { idxFormats } from '../../data/sets/index.ts'
 import { shapes10 } from '../../data/shapes10.ts'
@@ -15,7 +16,9 @@ import type { DataShape } from '../../models/types.ts'
 import { chooseBackend } from '../choose.ts'
 import { hasFloat16Shaders } from '../gpu.ts'
 import { openBackend } from '../index.ts'
+import { createTrialBatch } from '../trial-data.ts'
 import type { Backend } from '../types.ts'
+import { Commands } from './commands.ts'
 
 const batch = {
   images: Float32Array.from({ length: 3072 }, (_, i) => Math.sin(i)),
@@ -102,15 +105,16 @@ describe('training on wgsl', () => {
     runner.dispose()
   })
 
-  it('passes the self-test with the hardware kernels for ResNet20', async () => {
-    const runner = (await openAsHardware('wgsl')).runner(
-      buildModel('resnet20-gn', shapes10.manifest),
-    )
-    const found = await runner.prepare(2)
-    expect(found?.loss).toBeLessThan(1e-4)
-    expect(found?.gradient).toBeLessThan(1e-3)
-    runner.dispose()
-  })
+  it.each<ModelName>(['resnet20-gn', 'resnet20-bn'])(
+    'passes the self-test with the hardware kernels for %s',
+    async (name) => {
+      const runner = (await openAsHardware('wgsl')).runner(buildModel(name, shapes10.manifest))
+      const found = await runner.prepare(2)
+      expect(found?.loss).toBeLessThan(1e-4)
+      expect(found?.gradient).toBeLessThan(1e-3)
+      runner.dispose()
+    },
+  )
 
   it.each(modelsWithEveryLayer)(
     'passes the self-test with the hardware kernels for $name, also in float16',
@@ -124,6 +128,50 @@ describe('training on wgsl', () => {
       }
     },
   )
+
+  it('resumes interleaved passes at each BatchNorm, with one computation of every layer', async () => {
+    const block = [{ op: 'conv', out: 16 }, { op: 'batch-norm' }]
+    const layers = JSON.stringify([
+      { op: 'max-pool', size: 4 },
+      ...block,
+      { op: 'relu', name: 'x' },
+      ...block,
+      { op: 'add', with: 'x' },
+      { op: 'relu' },
+      ...block,
+    ])
+    const model = buildModel('own-layers', shapes10.manifest, { layers })
+    const batches = [1, 2].map((seed) => createTrialBatch(model, 3, seed))
+    const measure = async (device: Backend) => {
+      const runner = device.runner(model)
+      const parameters = runner.space.zeros()
+      parameters.write(initialParameters(model, 1))
+      const passes = batches.map((part) => runner.beginPass(parameters, part))
+      const meanSquares: number[] = []
+      const stops = model.nodes.flatMap(({ layer }) =>
+        layer.op === 'batch-norm' ? layer.mean.offset : [],
+      )
+      for (const meanOffset of stops)
+        for (const pass of passes) {
+          const input = await pass.continueTo(meanOffset)
+          const squares =
+            'values' in input ? input.values.map((x) => x * x) : input.moments.slice(16)
+          meanSquares.push(sum(squares) / squares.length)
+        }
+      for (const owner of [...passes, parameters, runner]) owner.dispose()
+      return Float32Array.from(meanSquares)
+    }
+    const expected = await measure(await openBackend(await chooseBackend('simd')))
+    const countFlops = vi.spyOn(Commands.prototype, 'countFlops')
+    onTestFinished(() => countFlops.mockRestore())
+    expect(relativeError(await measure(await openAsHardware('wgsl')), expected)).toBeLessThan(1e-4)
+    const convolutions = countFlops.mock.calls.filter(([flops]) => flops > 0)
+    expect(convolutions).toHaveLength(3 * batches.length)
+    if (await hasFloat16Shaders())
+      expect(relativeError(await measure(await openAsHardware('wgsl-f16')), expected)).toBeLessThan(
+        4e-3,
+      )
+  })
 
   it('keeps working after tens of thousands of commands', async () => {
     const model = smallModel()

@@ -15,7 +15,7 @@ import { countExamples, type PlanCache, parseResults } from '../plans.ts'
 import type { ModelRunner, SelfTest } from '../types.ts'
 import type { Commands, PendingRead } from './commands.ts'
 import type { GpuPlan } from './compiled.ts'
-import { measureMoments } from './moments.ts'
+import { beginCalibrationPass } from './moments.ts'
 import type { TestedPlan } from './self-test.ts'
 import { recordNetworks, recordResultsRead, type StepBatcher } from './training-steps.ts'
 import type { VectorKernels } from './vectors/kernels.ts'
@@ -156,15 +156,12 @@ export function createWgslRunner(
       return new Float32Array(await commands.read(gpuPlan.locate(logits), logits.size * 4))
     },
 
-    async measureMoments(parameters, batch, meanOffset) {
-      const gpuPlan = await compile(countExamples(model, batch), 'calibration')
-      return measureMoments(
-        commands,
-        gpuPlan,
-        { parameters: parameters as GpuVector, state, batch },
-        meanOffset,
-      )
-    },
+    beginPass: (parameters, batch) =>
+      beginCalibrationPass(commands, () => compile(countExamples(model, batch), 'calibration'), {
+        parameters: parameters as GpuVector,
+        state,
+        batch,
+      }),
 
     async prepare(batch, { evaluated = batch, frozenMode, onProgress } = {}) {
       const trainingBatchSize = getBatchNormPartSize(model, batch)
