@@ -61,7 +61,7 @@ export const hasFloat16Shaders = async (): Promise<boolean> =>
 
 /**
  * Opens a device whose buffers and workgroups may be as large as the adapter allows, with subgroups
- * if it has them.
+ * and timestamps if it has them.
  * @param needsFloat16 whether shaders need 16-bit floats
  * @throws LabError `backend` if there is no adapter, or it gives no device
  */
@@ -85,7 +85,8 @@ export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
     maxComputeWorkgroupSizeX,
   }
   const requiredFeatures: GPUFeatureName[] = needsFloat16 ? [FLOAT16_FEATURE] : []
-  if (adapter.features.has(SUBGROUPS_FEATURE)) requiredFeatures.push(SUBGROUPS_FEATURE)
+  for (const feature of [SUBGROUPS_FEATURE, 'timestamp-query'] as const)
+    if (adapter.features.has(feature)) requiredFeatures.push(feature)
   try {
     return await adapter.requestDevice({ requiredFeatures, requiredLimits })
   } catch (cause) {

@@ -13,7 +13,12 @@ const THREADS = 1 << 16
  * hide latency, and too many do not fit into registers.
  */
 const ACCUMULATOR_COUNTS = [2, 3, 6]
-const MIN_ROUNDS = 64
+/**
+ * A round of the loop has this many multiply-adds for each accumulator. Browsers add a 64-bit counter
+ * and an exit test to every loop without a constant bound, which would otherwise be measured too.
+ */
+const UNROLLED_STEPS = 32
+const MIN_ROUNDS = 2
 /** a dispatch of this length hides the cost of starting it */
 const MIN_DISPATCH_MS = 1
 const OUT_BYTES = 1024
@@ -50,11 +55,11 @@ export async function measurePeakGflops(
       const kernel = createMultiplyAddKernel(accumulators, rounds)
       device.queue.writeBuffer(uniforms, 0, packIntegers(kernel))
       ms = await stopwatch.time(
-        () => commands.dispatch(pipeline, group, computeGrid(kernel)),
+        [{ pipeline, group, grid: computeGrid(kernel) }],
         seconds / ACCUMULATOR_COUNTS.length,
       )
       /** Each accumulator has 4 floats, and a multiply-add counts as 2 operations. */
-      gflops.push((THREADS * rounds * accumulators * 4 * 2) / ms / 1e6)
+      gflops.push((THREADS * rounds * UNROLLED_STEPS * accumulators * 4 * 2) / ms / 1e6)
     }
   }
   uniforms.destroy()
@@ -79,7 +84,7 @@ let factor = 1.0 / f32(g.half);
 let summand = f32(g.half) / 2.0;
 ${repeatLines(accumulators, (a) => `var a${a} = vec4f(f32(i + ${a}));`)}
 for (var round = 0; round < g.rounds; round++) {
-${repeatLines(accumulators, (a) => `a${a} = a${a} * factor + summand;`)}
+${repeatLines(UNROLLED_STEPS, () => repeatLines(accumulators, (a) => `a${a} = a${a} * factor + summand;`))}
 }
 let total = ${Array.from({ length: accumulators }, (_, a) => `a${a}`).join(' + ')};
 if (total.x < 0.0) { store_out(i % ${OUT_BYTES / 16}, total); }`,

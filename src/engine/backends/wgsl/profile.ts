@@ -37,10 +37,8 @@ export async function profileStep(
   await runner.gradient(parameters, batch, gradient)
   await runner.loss()
   const compiled = await runnerParts.plans.get(model, countExamples(model, batch), 'gradient')
-  const recordDispatch = ({ pipeline, group, grid }: Dispatch) =>
-    commands.dispatch(pipeline, group, grid)
   const stopwatch = await Stopwatch.start(commands)
-  const stepMs = await stopwatch.time(() => compiled.dispatches.forEach(recordDispatch), seconds)
+  const stepMs = await stopwatch.time(compiled.dispatches, seconds)
   const measureCurrentPeak = () => measurePeakGflops({ commands, pipelines, stopwatch }, seconds)
   const peakGflopsBefore = await measureCurrentPeak()
 
@@ -51,8 +49,7 @@ export async function profileStep(
     let msPerStep = 0
     for (const dispatchesOfShader of groupBy(dispatchesOfKind, ({ pipeline }) => pipeline))
       msPerStep +=
-        dispatchesOfShader.length *
-        (await stopwatch.time(() => recordDispatch(dispatchesOfShader[0]), seconds))
+        dispatchesOfShader.length * (await stopwatch.time(dispatchesOfShader.slice(0, 1), seconds))
     const [{ name, size }] = dispatchesOfKind
     const flops = sumFlops(dispatchesOfKind)
     kernels.push({
