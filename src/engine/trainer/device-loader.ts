@@ -157,6 +157,7 @@ export class DeviceLoader {
       views: { count: config.testTimeAugmentation, canFlip: data.canFlip !== false },
       strip: previewIndices,
       hasCommonModel: usesClientSampling(config),
+      stepsInUnison: definition.commonModel,
       keepsOwnState: keepsOwnState(config),
       soleTester: hasDpOnOwnData(config) && !this.options.isSimulated ? worker : undefined,
       firstWorkerTestsAlone: config.personal !== 'none',

@@ -9,7 +9,13 @@
 import type { Algorithm } from '../algorithms/types.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import { LARGE_MODEL_SIZE } from '../base/memory.ts'
-import { divideOrZero, euclideanNorm, squaredDistance, squaredNorm } from '../base/sums.ts'
+import {
+  divideOrZero,
+  euclideanNorm,
+  relativeError,
+  squaredDistance,
+  squaredNorm,
+} from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Examples } from '../data/shard.ts'
 import type { RoundArray } from './communicator.ts'
@@ -108,6 +114,20 @@ export async function readEvaluatedVectors(
       correction: correction && asEvaluationArray(correction.slice()),
     },
   }
+}
+
+/** A model that is further from the mean than this share of its norm is no matter of rounding. */
+const MAX_ROUNDING_DRIFT = 1e-2
+
+/**
+ * A GPU and a CPU round the same step differently, so a model that is never sent drifts apart. Each
+ * worker then continues from the mean. On equal devices, that is its own model.
+ */
+export function restoreCommonModel(model: Vector, { own, mean }: EvaluatedVectors): void {
+  const drift = relativeError(own.model, mean.model.values)
+  if (drift === 0 || drift > MAX_ROUNDING_DRIFT) return
+  own.model.set(mean.model.values)
+  model.write(own.model)
 }
 
 /**

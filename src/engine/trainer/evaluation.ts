@@ -12,7 +12,11 @@ import type { Vector } from '../base/vector.ts'
 import { type Examples, selectExamples } from '../data/shard.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
-import { type EvaluatedVectors, readEvaluatedVectors } from './evaluated-vectors.ts'
+import {
+  type EvaluatedVectors,
+  readEvaluatedVectors,
+  restoreCommonModel,
+} from './evaluated-vectors.ts'
 import { asEvaluationArray, averageWhatDiffers } from './evaluation-average.ts'
 import type { EvaluationEvent } from './events.ts'
 import type { JointPredictions } from './insight.ts'
@@ -65,6 +69,8 @@ export interface EvaluatorParts extends JointTestParts {
    * Whether all workers always have the same model. The test of the averaged model then suffices.
    */
   hasCommonModel?: boolean
+  /** Whether the algorithm keeps one model by taking the same step on every worker. */
+  stepsInUnison?: boolean
   /**
    * Whether the local model keeps its own statistics when those of the averaged model are
    * calibrated.
@@ -164,7 +170,8 @@ export class Evaluator {
     communicator: Communicator,
     options: EvaluationOptions = {},
   ): Promise<JointEvaluation> {
-    const { sentBytes = null, calibrate, fineTune, isApproximate } = options
+    const { sentBytes = null, calibrate, fineTune } = options
+    const isApproximate = options.isApproximate && !this.parts.stepsInUnison
     const { hasCommonModel, initialModel, soleTester: averagedTestedBy = null } = this.parts
     const testsLocalModel = !hasCommonModel || communicator.size === 1
     const testLocalModel = () => this.testLocalModel(algorithm.model, communicator, fineTune)
@@ -193,6 +200,7 @@ export class Evaluator {
         averaged: null,
       }
     }
+    if (this.parts.stepsInUnison) restoreCommonModel(algorithm.model, vectors)
     // Calibration comes first, because the local model is tested with the new statistics too.
     if (calibrate) await this.calibrate(vectors, calibrate)
 

@@ -11,6 +11,7 @@ import type { BufferPosition, Commands } from './commands.ts'
 import type { GpuPlan } from './compiled.ts'
 import { isFloat16 } from './float16-storage.ts'
 import { type NetworkInput, recordNetworks } from './training-steps.ts'
+import { locateVector } from './vectors/device.ts'
 
 /**
  * Begins a forward pass that pauses at each BatchNorm. Other passes share the plan's memory, so this
@@ -43,8 +44,9 @@ export function beginCalibrationPass(
   }
 
   function resume({ plan, locate, dispatches }: GpuPlan): void {
-    commands.copy(input.parameters, locate('parameters'), plan.model.size * 4)
-    if (input.state) commands.copy(input.state, locate('state'), plan.model.stateSize * 4)
+    commands.copy(locateVector(input.parameters), locate('parameters'), plan.model.size * 4)
+    if (input.state)
+      commands.copy(locateVector(input.state), locate('state'), plan.model.stateSize * 4)
     for (const { region, position } of savedRegions)
       commands.copy(position, locate(region), countBytes(region))
     for (const { pipeline, group, grid, flops } of dispatches) {
