@@ -1,10 +1,6 @@
-/*
- * Gives components the metrics of the run on screen, and throttles their redrawing so that the CPU
- * is left to training. The pause after a redraw is proportional to how long the redraw took.
- */
+/* Gives components the metrics of the run on screen, at the pace of redraws.ts. */
 
 import { useEffect, useState } from 'react'
-import { flushSync } from 'react-dom'
 import {
   buildModel,
   getDataNouns,
@@ -15,28 +11,7 @@ import {
 import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
-
-/**
- * How often to redraw during training. The pause is `pauseToDrawRatio` times the duration of the
- * last redraw, within the two limits. The factor is large because the browser's own rendering adds
- * about three times the duration that is measured here.
- */
-const LIVE_PACE = { minPauseMs: 250, maxPauseMs: 2_000, pauseToDrawRatio: 60 }
-/**
- * How often to redraw while a stored run is replayed. No training needs the CPU then, and the
- * charts must follow the slider.
- */
-const REPLAY_PACE = { minPauseMs: 100, maxPauseMs: 500, pauseToDrawRatio: 5 }
-/**
- * How often to redraw the example run that first-time visitors see. It plays while the page is
- * still loading, which needs most of the CPU.
- */
-const EXAMPLE_PACE = { minPauseMs: 250, maxPauseMs: 1_000, pauseToDrawRatio: 20 }
-/**
- * If drawing takes longer than this, it continues in the next frame, so that the page stays
- * responsive.
- */
-const FRAME_BUDGET_MS = 20
+import { cancelDraw, scheduleDraw } from './redraws.ts'
 
 interface Snapshot {
   metrics: MetricsStore
@@ -66,58 +41,11 @@ export function useLiveMetrics(
     // Metrics may have arrived between the first drawing and this subscription.
     scheduleDraw(draw)
     return () => {
-      pendingDraws.delete(draw)
+      cancelDraw(draw)
       unsubscribe()
     }
   }, [getRevision])
   return snapshot
-}
-
-/**
- * The redraws that are waiting. They are done together, because the browser's rendering cost
- * depends mostly on the number of frames, not on how much changes in each.
- */
-const pendingDraws = new Set<() => void>()
-let pauseTimer: ReturnType<typeof setTimeout> | null = null
-let isFrameRequested = false
-let lastDrawEndedAtMs = Number.NEGATIVE_INFINITY
-let lastDrawMs = 0
-
-function scheduleDraw(draw: () => void): void {
-  pendingDraws.add(draw)
-  if (pauseTimer !== null || isFrameRequested) return
-  const { replay } = useLab.getState()
-  const replayPace = replay?.isExample ? EXAMPLE_PACE : REPLAY_PACE
-  const { minPauseMs, maxPauseMs, pauseToDrawRatio } = replay ? replayPace : LIVE_PACE
-  const pauseMs = Math.min(maxPauseMs, Math.max(minPauseMs, pauseToDrawRatio * lastDrawMs))
-  lastDrawMs = 0
-  pauseTimer = setTimeout(drawInNextFrame, lastDrawEndedAtMs + pauseMs - performance.now())
-}
-
-/**
- * Draws all waiting panels in the next frame, so that they match what else changes on the screen
- * now.
- */
-export function drawInNextFrame(): void {
-  if (pauseTimer !== null) clearTimeout(pauseTimer)
-  pauseTimer = null
-  if (isFrameRequested) return
-  isFrameRequested = true
-  // In a hidden page, this waits until the page becomes visible.
-  requestAnimationFrame(flushPendingDraws)
-}
-
-function flushPendingDraws(): void {
-  isFrameRequested = false
-  const startMs = performance.now()
-  for (const draw of pendingDraws) {
-    pendingDraws.delete(draw)
-    flushSync(draw)
-    if (performance.now() - startMs > FRAME_BUDGET_MS) break
-  }
-  lastDrawEndedAtMs = performance.now()
-  lastDrawMs += lastDrawEndedAtMs - startMs
-  if (pendingDraws.size > 0) drawInNextFrame()
 }
 
 function takeSnapshot(getRevision: (metrics: MetricsStore) => number): Snapshot {
