@@ -26,7 +26,16 @@ export class TabsError extends Error {
  * the page loads. Headless Chromium would treat every tab as visible.
  */
 export const hidePage = (page: Page) =>
-  page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
+  page.addInitScript(() =>
+    Object.defineProperty(document, 'hidden', { value: true, configurable: true }),
+  )
+
+/** Undoes `hidePage` until the page is loaded again. */
+export const showPage = (page: Page) =>
+  page.evaluate(() => {
+    Reflect.deleteProperty(document, 'hidden')
+    document.dispatchEvent(new Event('visibilitychange'))
+  })
 
 /** Returns the state that a page of the lab reports, or undefined while it loads. */
 export const readPageState = (page: Page): Promise<AutomationState | undefined> =>

@@ -34,7 +34,9 @@ export async function runInTabs(
   try {
     cluster = await TabCluster.open(browser, {
       count: workers,
-      drawnCount: browserChoice.headed ? workers : 1,
+      // A page delays its worker's messages while it draws. Without a window, only the screenshot
+      // needs a dashboard.
+      drawnCount: browserChoice.headed ? workers : 0,
       offersBackbone: usesBackbone(config),
       onPage: (_, openedCount) =>
         progress.showPreparation(`tabs, ${openedCount} of ${workers} open`, openedCount / workers),

@@ -25,6 +25,7 @@ import {
   type OpenTabsOptions,
   openTabs,
   readPageState,
+  showPage,
   TabsError,
   waitForLinks,
 } from './pages.ts'
@@ -199,6 +200,7 @@ export class TabCluster {
   screenshot(options?: { path?: string; fullPage?: boolean }): Promise<Buffer> {
     return this.runInFirstTab(async (page) => {
       await page.bringToFront()
+      await showPage(page)
       await sleep(CHART_DRAWING_MS)
       return page.screenshot(options)
     })
