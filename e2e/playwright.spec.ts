@@ -8,7 +8,8 @@ import { startServer } from '../src/cli/server/server.ts'
 import { launchChromium } from '../src/cli/system/chromium.ts'
 import { launch, launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
 import { openTabs } from '../src/cli/tabs/pages.ts'
-import { ConfigError } from '../src/engine/index.ts'
+import { TabCluster } from '../src/cli/tabs/tab-cluster.ts'
+import { ConfigError, parseChoices, resolveConfig } from '../src/engine/index.ts'
 import { root, runLab } from './command-line.ts'
 import { Tab } from './lab-fixture.ts'
 
@@ -103,6 +104,22 @@ test('a cluster trains again and again, also after a run was refused or left, an
   expect(browser.contexts()).toHaveLength(contexts)
   expect(await isServed(cluster.url)).toBe(false)
   await expect(cluster.train(tiny)).rejects.toThrow('the cluster has been closed')
+})
+
+test('tabs that train without drawing, as in a headless `lab run`, draw the run for a screenshot', async ({
+  browser,
+}) => {
+  const cluster = await TabCluster.open(browser, { count: 1, drawnCount: 0, offersBackbone: false })
+  try {
+    const { config } = resolveConfig(parseChoices({ ...tiny, workers: 1 }))
+    await cluster.train(config, { onEvent() {}, signal: new AbortController().signal })
+    const lines = cluster.pages[0].locator('.chart-lines')
+    await expect(lines).toHaveCount(0)
+    await cluster.screenshot()
+    await expect(lines.first()).toBeAttached()
+  } finally {
+    await cluster.close()
+  }
 })
 
 test('a script’s summary has the tab that has joined its run, as the page’s summary does', async ({
