@@ -129,6 +129,23 @@ describe('training on wgsl', () => {
     },
   )
 
+  it('adds up the gradients of layers with tied weights, with plain and hardware kernels', async () => {
+    const g = new ModelBuilder([32, 32, 3])
+    const init = { weight: { kind: 'uniform', bound: 0.4 }, bias: null } as const
+    let x = g.dense('first', g.meanPool('pool', g.input), 10, init)
+    for (const name of ['a', 'b', 'c']) {
+      g.nameOverrides = ['shared']
+      x = g.dense(name, x, 10, init)
+    }
+    const model = g.build('tied')
+    expect(model.parameters.filter(({ isTied }) => isTied)).toHaveLength(1)
+    for (const device of [backend, await openAsHardware('wgsl')]) {
+      const runner = device.runner(model)
+      expect((await runner.prepare(3, { evaluated: 0 }))?.gradient).toBeLessThan(1e-4)
+      runner.dispose()
+    }
+  })
+
   it('resumes interleaved passes at each BatchNorm, with one computation of every layer', async () => {
     const block = [{ op: 'conv', out: 16 }, { op: 'batch-norm' }]
     const layers = JSON.stringify([
