@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process'
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { type Browser, chromium, expect, test } from '@playwright/test'
-import { findChromium, gpuFlags } from '../setup/chromium.mjs'
+import { type Browser, chromium, expect, type Page, test } from '@playwright/test'
+import { chromiumFlags, findChromium, gpuFlags } from '../setup/chromium.mjs'
 import { startServer } from '../src/cli/server/server.ts'
 import { launchChromium } from '../src/cli/system/chromium.ts'
 import { launch, launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
@@ -180,7 +180,7 @@ test('wrong arguments are named, with what is allowed', async ({ browser }) => {
   )
 })
 
-test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also on a machine without one', async () => {
+test('the flags for a GPU keep the features that Playwright sets', async () => {
   const server = await chromium.launchServer({
     executablePath: findChromium() ?? undefined,
     args: gpuFlags(),
@@ -197,10 +197,45 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
   } finally {
     await server.close()
   }
-  // As `launch()` and the commands start it on a machine with a GPU, because these flags alone hang
-  // on some Vulkan drivers.
-  const browser = await launchChromium({}, { options: { ...launchOptions(), args: gpuFlags() } })
+})
+
+test('a Chromium with a failing first screenshot and a null first adapter is kept, and trains on WebGPU', async () => {
+  test.skip(process.platform !== 'linux', 'only Linux gets Vulkan')
+  // As an NVIDIA driver does without a display. The software adapter stands in for the GPU.
+  const startedBrowsers: Browser[] = []
+  let openedPages = 0
+  let hasScreenshotFailed = false
+  const injectFaults = async (page: Page) => {
+    const { screenshot } = page
+    page.screenshot = async (options) => {
+      if (hasScreenshotFailed) return screenshot.call(page, options)
+      hasScreenshotFailed = true
+      throw new Error('kTransientFailure: Failed to send GpuControl.CreateCommandBuffer')
+    }
+    await page.addInitScript((isFirstPage) => {
+      Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false })
+      if (isFirstPage) navigator.gpu.requestAdapter = async () => null
+    }, openedPages++ === 0)
+    return page
+  }
+  const launchAsUsual = chromium.launch
+  chromium.launch = async (options) => {
+    // The flags of the software adapter work whatever Vulkan drivers this machine has.
+    const started = await launchAsUsual.call(chromium, { ...options, args: chromiumFlags })
+    const { newPage } = started
+    started.newPage = () => newPage.call(started).then(injectFaults)
+    startedBrowsers.push(started)
+    return started
+  }
+  const browser = await launchChromium(
+    {},
+    { options: { ...launchOptions(), args: gpuFlags() } },
+  ).finally(() => {
+    chromium.launch = launchAsUsual
+  })
   try {
+    expect(startedBrowsers).toHaveLength(1)
+    expect(openedPages).toBe(2)
     const cluster = await openCluster(browser, { tabs: 1 })
     try {
       const { summary } = await cluster.train({ ...tiny, steps: 2, backend: 'wgsl' })
@@ -208,7 +243,6 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
         status: 'finished',
         workers: [{ backend: 'wgsl', adapter: expect.any(String) }],
       })
-      expect(isPng(await cluster.screenshot())).toBe(true)
     } finally {
       await cluster.close()
     }
@@ -249,9 +283,13 @@ test('only Linux gets flags for Vulkan, and no system is forced to the software 
     expect(flags).toContain('--enable-gpu')
     expect(flags.includes('--use-angle=vulkan')).toBe(platform === 'linux')
     expect(flags.includes('--force-high-performance-gpu')).toBe(platform === 'win32')
-    expect(flags.join()).not.toContain('swiftshader')
+    expect(flags.includes('--disable-gpu-compositing')).toBe(platform === 'linux')
+    expect(flags.join()).not.toMatch(/swiftshader|disable-dawn-features/)
   }
   expect(gpuFlags({ platform: 'linux', headed: true })).not.toContain('--disable-vulkan-surface')
+  expect(gpuFlags({ env: { TABSWARM_NVIDIA_F16: '1' } })).toContain(
+    '--enable-dawn-features=vulkan_enable_f16_on_nvidia',
+  )
 })
 
 test('lab run says what each tab computes with, and auto passes over the software adapter', async () => {

@@ -6,6 +6,8 @@ export declare function gpuFlags(where?: {
   platform?: NodeJS.Platform
   env?: NodeJS.ProcessEnv
 }): string[]
+/** Options for Dawn, the WebGPU of Chromium and of Node, that the user has asked for. */
+export declare function listDawnOptions(env?: NodeJS.ProcessEnv): string[]
 /** False if this machine certainly has no GPU. */
 export declare function mayHaveGpu(): boolean
 /**

@@ -40,9 +40,6 @@ const ofPlaywright = {
 const commonFlags = [
   '--no-sandbox',
   '--enable-unsafe-webgpu',
-  // SwiftShader turns the zeros of a workgroup's memory into an instruction for each float, and
-  // compiles these for seconds. A loop writes them, too.
-  '--disable-dawn-features=use_vulkan_zero_initialize_workgroup_memory_extension',
   // Without any network, a page's first connections may never gather ICE candidates, because an
   // empty list of interfaces is not announced (FilteringNetworkManager). With this, it is not empty.
   '--allow-loopback-in-peer-connection',
@@ -63,22 +60,45 @@ const commonFlags = [
  * Flags that force the software adapter, so that WebGPU is the same on every machine. All tests use
  * them.
  */
-export const chromiumFlags = [...commonFlags, '--use-webgpu-adapter=swiftshader']
+export const chromiumFlags = [
+  ...commonFlags,
+  '--use-webgpu-adapter=swiftshader',
+  // SwiftShader turns the zeros of a workgroup's memory into an instruction for each float, and
+  // compiles these for seconds. A loop writes them, too.
+  '--disable-dawn-features=use_vulkan_zero_initialize_workgroup_memory_extension',
+]
+
+/**
+ * Options for Dawn, the WebGPU of Chromium and of Node. Under Vulkan, it hides `shader-f16` on NVIDIA
+ * drivers before 615.71 to guard against their faults, so only the user may lift that guard.
+ */
+export const listDawnOptions = (env = process.env) =>
+  env.TABSWARM_NVIDIA_F16 === '1' ? ['enable-dawn-features=vulkan_enable_f16_on_nvidia'] : []
 
 /**
  * Flags that give WebGPU the GPU. Where that fails, Chromium usually falls back to the software
  * adapter. See docs/gpu/using-gpu-hardware-in-headless-chrome.md in Chromium's sources.
  */
 export function gpuFlags({ headed = false, platform = process.platform, env = process.env } = {}) {
-  // Without --enable-gpu, headless Chromium may render in software whatever the machine has.
-  const flags = [...commonFlags, '--enable-gpu']
+  const flags = [
+    ...commonFlags,
+    // Without this, headless Chromium may render in software whatever the machine has.
+    '--enable-gpu',
+    // After repeated GPU crashes, Chromium would withhold the adapter that the fallback to plain
+    // kernels needs.
+    '--disable-domain-blocking-for-3d-apis',
+    '--disable-gpu-process-crash-limit',
+    ...listDawnOptions(env).map((option) => `--${option}`),
+  ]
   // On Windows, WebGPU gets the adapter that Chromium draws with, whatever a page prefers.
   if (platform === 'win32') flags.push('--force-high-performance-gpu')
   if (platform !== 'linux') return flags
   // On Linux, WebGPU only looks for Vulkan adapters if Chromium itself draws with Vulkan. That
   // needs no display, unlike OpenGL.
   flags.push('--use-angle=vulkan', `--enable-features=Vulkan,${ofPlaywright.enabled}`)
-  if (!headed) flags.push('--disable-vulkan-surface')
+  // Without a display, compositing on NVIDIA's driver fails once at the start, and can take the
+  // first adapter with it.
+  if (!headed) flags.push('--disable-vulkan-surface', '--disable-gpu-compositing')
   // Chromium's windows work with Vulkan on X11, which includes XWayland.
   else if (env.DISPLAY) flags.push('--ozone-platform=x11')
   return flags
@@ -86,7 +106,7 @@ export function gpuFlags({ headed = false, platform = process.platform, env = pr
 
 /**
  * False on Linux without the device of a GPU driver. There, Chromium would first fail with Vulkan,
- * and offer no adapter until it has recovered.
+ * and offer no adapter until it has recovered, and Node would install and load Dawn in vain.
  */
 export function mayHaveGpu() {
   // Virtual displays have a card there, but no render node.

@@ -8,8 +8,8 @@ import type { Browser, Page } from 'playwright'
 import type { Model, RunEvent, Settings } from './tabswarm.d.ts'
 
 /**
- * Starts a browser that trains. If it hangs on the machine's Vulkan driver, it is started again
- * with the software adapter.
+ * Starts a browser that trains. If no GPU computes with the machine's Vulkan driver, it is started
+ * again with the software adapter.
  */
 export function launch(choice?: BrowserChoice): Promise<Browser>
 

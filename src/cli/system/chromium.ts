@@ -6,13 +6,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright'
 import { chromiumFlags, findChromium, gpuFlags, mayHaveGpu } from '../../../setup/chromium.mjs'
-import { ConfigError } from '../../engine/index.ts'
+import { ConfigError, getErrorMessage } from '../../engine/index.ts'
 import type { BrowserChoice, LaunchOptions } from '../../library/playwright.d.ts'
 
 export const SOFTWARE_GPU_HELP = "give WebGPU Chromium's software adapter, even if there is a GPU"
 
-/** How long to wait for Chromium to draw a blank page, which normally takes less than a second. */
-const FIRST_FRAME_TIMEOUT_MS = 10_000
+/** How long to wait for a first result from the GPU, which normally takes about a second. */
+const GPU_PROBE_TIMEOUT_MS = 15_000
+/** While Chromium restarts its GPU process, pages get no adapter. */
+const GPU_PROBE_RETRY = { attempts: 5, delayMs: 500 }
 
 /** No Chromium could be started. */
 class ChromiumError extends Error {
@@ -62,29 +64,79 @@ export async function launchChromium(
   { outlivesSignals = false, options = getChromiumLaunchOptions(choice) } = {},
 ): Promise<Browser> {
   const browser = await launch(options, outlivesSignals)
-  const usesVulkan = options.args.includes('--use-angle=vulkan')
-  if (!usesVulkan || (await canDrawPage(browser))) return browser
+  // Only the flags for Vulkan can leave Chromium without any working adapter.
+  if (!options.args.includes('--use-angle=vulkan')) return browser
+  // With some drivers, such as Debian 12's lavapipe, Chromium tries to reach its GPU process
+  // without end.
+  const problem = await Promise.race([
+    findGpuProblem(browser),
+    sleep(GPU_PROBE_TIMEOUT_MS, `gives no answer within ${GPU_PROBE_TIMEOUT_MS / 1_000} s`, {
+      ref: false,
+    }),
+  ])
+  if (problem === null) return browser
   console.error(
-    'Chromium hangs on this machine’s Vulkan driver, so it starts again without the GPU. --software-gpu saves this wait.',
+    `With this machine’s Vulkan driver, WebGPU ${problem}, so Chromium starts again without the GPU. --software-gpu saves this wait.`,
   )
   await browser.close()
   return launch({ ...options, args: [...chromiumFlags] }, outlivesSignals)
 }
 
-/**
- * Whether the browser can draw a page. With some drivers, such as Debian 12's lavapipe, Chromium
- * tries to reach its GPU process without end, and never falls back.
- */
-async function canDrawPage(browser: Browser): Promise<boolean> {
-  const drawing = browser.newPage().then(async (page) => {
-    await page.screenshot()
+/** Resolves with null as soon as a hardware adapter computes, or else with the last problem. */
+async function findGpuProblem(browser: Browser): Promise<string | null> {
+  for (let attempt = 1; ; attempt++) {
+    const problem = await probeInNewPage(browser).catch(
+      (error) => `fails (${getErrorMessage(error).split('\n')[0]})`,
+    )
+    if (problem === null || attempt === GPU_PROBE_RETRY.attempts) return problem
+    await sleep(GPU_PROBE_RETRY.delayMs, null, { ref: false })
+  }
+}
+
+async function probeInNewPage(browser: Browser): Promise<string | null> {
+  const page = await browser.newPage()
+  try {
+    // WebGPU needs a secure context, which a blank page is not. No request leaves the browser.
+    await page.route('**/*', (route) => route.fulfill({ contentType: 'text/html', body: '' }))
+    await page.goto('http://localhost/')
+    return await page.evaluate(probeGpu)
+  } finally {
     await page.close()
-    return true
+  }
+}
+
+/**
+ * Runs one shader, and returns what went wrong, or null. Playwright sends this function to a page,
+ * so it can use nothing else of this file.
+ */
+async function probeGpu(): Promise<string | null> {
+  const options = { powerPreference: 'high-performance' } as const
+  const adapter =
+    (await navigator.gpu.requestAdapter(options)) ??
+    (await navigator.gpu.requestAdapter({ ...options, featureLevel: 'compatibility' }))
+  if (!adapter) return 'has no adapter'
+  if (adapter.info.isFallbackAdapter) return 'has only a software adapter'
+  const device = await adapter.requestDevice()
+  const { STORAGE, COPY_SRC, COPY_DST, MAP_READ } = GPUBufferUsage
+  const result = device.createBuffer({ size: 4, usage: STORAGE | COPY_SRC })
+  const readBack = device.createBuffer({ size: 4, usage: COPY_DST | MAP_READ })
+  const code = `@group(0) @binding(0) var<storage, read_write> result: u32;
+    @compute @workgroup_size(1) fn main() { result += 42; }`
+  const pipeline = await device.createComputePipelineAsync({
+    layout: 'auto',
+    compute: { module: device.createShaderModule({ code }) },
   })
-  return Promise.race([
-    drawing.catch(() => false),
-    sleep(FIRST_FRAME_TIMEOUT_MS, false, { ref: false }),
-  ])
+  const entries = [{ binding: 0, resource: { buffer: result } }]
+  const encoder = device.createCommandEncoder()
+  const pass = encoder.beginComputePass()
+  pass.setPipeline(pipeline)
+  pass.setBindGroup(0, device.createBindGroup({ layout: pipeline.getBindGroupLayout(0), entries }))
+  pass.dispatchWorkgroups(1)
+  pass.end()
+  encoder.copyBufferToBuffer(result, 0, readBack, 0, 4)
+  device.queue.submit([encoder.finish()])
+  await readBack.mapAsync(GPUMapMode.READ)
+  return new Uint32Array(readBack.getMappedRange())[0] === 42 ? null : 'computes a wrong result'
 }
 
 async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise<Browser> {
