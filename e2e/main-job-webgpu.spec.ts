@@ -83,7 +83,7 @@ async function expectAsOnCpu(
   expect(summary.sentBytes.byKind).toEqual(onCpu.summary.sentBytes.byKind)
   // A run takes the plain kernels if the fast ones fail, which on a GPU must not go unnoticed.
   if (process.env.TABSWARM_REAL_GPU && backend === 'wgsl')
-    for (const { reason } of summary.workers) expect(reason).toMatch(/with autotuned kernels$/)
+    for (const { reason } of summary.workers) expect(reason).toMatch(/with (un|auto)tuned kernels$/)
   for (const name of compared) {
     const expected = onCpu.measures[name]
     const differences = expected.map((value, i) => measures[name][i] - value)

@@ -243,15 +243,47 @@ it('counts threads by their measured speed, and gives every tab the same verdict
   await select(linear, { tunings })
   // The GPU is now worth 12 cores.
   for (const [key, tuning] of stored) stored.set(key, { ...tuning, gpuMs: 100, cpuMs: 1_200 })
-  const choose = async (cores: number, contendedMs: number) => {
+  const choose = async (cores: number, contendedMs: number, gradients?: number) => {
     const measureContendedMs = vi.fn(async () => contendedMs / linear.workers)
-    const { choice } = await select(linear, { tunings, cores, measureContendedMs })
+    const { choice } = await select(linear, { tunings, cores, measureContendedMs, gradients })
     return [choice.name, measureContendedMs.mock.calls.length]
   }
   expect(await choose(8, 1_200), 'fewer threads need no measurement').toEqual(['wgsl', 0])
   expect(await choose(16, 2_000), '16 hyper-threads are worth 9.6 cores').toEqual(['wgsl', 1])
   expect(await choose(16, 1_200), 'another tab').toEqual(['wgsl', 0])
   expect(await choose(14, 1_200), '14 whole cores').toEqual(['simd', 1])
+  expect(await choose(11, 1_200), 'the GPU is hardly faster').toEqual(['simd', 1])
+  expect(await choose(15, 2_000, 400), 'a run of 32 s does not wait for it').toEqual(['simd', 0])
+})
+
+it('starts a short run with the default kernels, and leaves the variants to a long one', async () => {
+  const stored = new Map<string, Tuning>()
+  const driver = await watchDriver()
+  const shadersAtLocks: number[] = []
+  const tunings = {
+    get: async (key: string) => stored.get(key),
+    put: async (key: string, tuning: Tuning) => stored.set(key, tuning),
+    async acquireLock() {
+      shadersAtLocks.push(driver.shaders)
+      return () => {}
+    },
+  }
+  /** Returns the number of shaders that a new tab compiles, and its kernels. */
+  const open = async (gradients: number) => {
+    const shadersBefore = driver.shaders
+    const { choice } = await select(convolutional, { tunings, gradients })
+    return { shaders: driver.shaders - shadersBefore, reason: choice.reason }
+  }
+  const first = await open(2)
+  expect(first.reason).toMatch(/with untuned kernels$/)
+  expect(shadersAtLocks, 'no tab waits for the compiler of another').toEqual([first.shaders])
+  expect(await open(2), 'a tab that measures nothing compiles as much').toEqual(first)
+
+  const long = await open(1e9)
+  expect(long.reason).toMatch(/with autotuned kernels$/)
+  expect(long.shaders).toBeGreaterThan(first.shaders)
+  await open(1e9)
+  expect(shadersAtLocks).toHaveLength(2)
 })
 
 it('remembers the winner and the verdict, tests the winner again, and forgets one that fails', async () => {
@@ -264,11 +296,12 @@ it('remembers the winner and the verdict, tests the winner again, and forgets on
   const faults: Faults = {}
   const { devices } = await watchDriver(faults)
   const { kernels } = await select(linear, { tunings })
+  put.mockClear()
   expect((await select(linear, { tunings })).kernels).toEqual(kernels)
   expect((await select(linear, { tunings, cores: 1e6 })).choice.reason).toContain(
     'times as fast here as the GPU',
   )
-  expect([put.mock.calls.length, devices.length]).toEqual([1, 2])
+  expect([put.mock.calls.length, devices.length]).toEqual([0, 2])
 
   Object.assign(
     faults,

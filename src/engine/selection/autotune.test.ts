@@ -1,5 +1,5 @@
 import * as fc from 'fast-check'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Deadline } from '../backends/deadline.ts'
 import {
   describeVariants,
@@ -9,16 +9,22 @@ import {
   smallVariants,
 } from '../backends/wgsl/tiles.ts'
 import { sleep } from '../base/yield.ts'
-import { autotune, isFasterWithNudging, type KernelTrials } from './autotune.ts'
+import {
+  autotune,
+  computeBudgetMs,
+  isFasterWithNudging,
+  type KernelTrials,
+  MAX_BUDGET_MS,
+  TRIAL_MS,
+} from './autotune.ts'
 import { createCreepingProgress } from './steady-progress.ts'
 import { parseFreshTuning } from './tuning-store.ts'
 
-const tuned = (trials: Partial<KernelTrials>) =>
-  autotune({
+const tuned = (trials: Partial<KernelTrials>, { budgetMs = MAX_BUDGET_MS, stepMs = 10 } = {}) =>
+  autotune({ kernels: largeVariants, stepMs }, budgetMs, {
     passesSelfTest: async () => true,
     measureStepMs: async () => 10,
     haveSameShaders: (a, b) => describeVariants(a) === describeVariants(b),
-    shouldStop: () => false,
     ...trials,
   })
 /** For each family, whether it has its second variant. */
@@ -57,7 +63,7 @@ describe('autotuning with injected timings', () => {
             return used(kernels).reduce((ms, { factor }) => ms * factor, 10)
           }
           const winner = await tuned({ passesSelfTest: passes, measureStepMs: stepMs })
-          expect(winner && seconds(winner.kernels)).toEqual(
+          expect(seconds(winner.kernels)).toEqual(
             others.map(({ factor, isWrong }) => factor <= 0.9 && !isWrong),
           )
         },
@@ -66,29 +72,36 @@ describe('autotuning with injected timings', () => {
   })
 
   it('is not misled by a clock that rises after the first measurement', async () => {
-    let measured = 0
-    const stepMs = async (kernels: KernelVariants) =>
-      (measured++ === 0 ? 3 : 1) * (kernels === largeVariants ? 10 : 12)
-    expect(await tuned({ measureStepMs: stepMs })).toEqual({ kernels: largeVariants, stepMs: 10 })
+    const measureStepMs = async (kernels: KernelVariants) => (kernels === largeVariants ? 10 : 12)
+    expect(await tuned({ measureStepMs }, { stepMs: 30 })).toEqual({
+      kernels: largeVariants,
+      stepMs: 10,
+      isComplete: true,
+    })
   })
 
-  it.each<KernelVariants | null>([smallVariants, 'plain', null])(
-    'finds the only kernels that pass: %j',
-    async (right) => {
-      expect(
-        (await tuned({ passesSelfTest: async (kernels) => kernels === right }))?.kernels ?? null,
-      ).toBe(right)
-    },
-  )
+  it('skips variants with the same shaders', async () => {
+    const passesSelfTest = vi.fn(async () => true)
+    await tuned({ haveSameShaders: () => true, passesSelfTest })
+    expect(passesSelfTest).not.toHaveBeenCalled()
+  })
 
-  it.each([{ shouldStop: () => true }, { haveSameShaders: () => true }])(
-    'skips candidates that cannot be used: %o',
-    async (trials) => {
-      const passes = vi.fn(async () => true)
-      await tuned({ ...trials, passesSelfTest: passes })
-      expect(passes).toHaveBeenCalledOnce()
-    },
-  )
+  it.each([
+    { runSeconds: 30, trialCount: 0 },
+    { runSeconds: 130, trialCount: 2 },
+    { runSeconds: 3_600, trialCount: kernelFamilies.length },
+  ])('tries $trialCount variants before a run of $runSeconds s', async (expected) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const passesSelfTest = vi.fn(async () => {
+      vi.advanceTimersByTime(TRIAL_MS)
+      return true
+    })
+    const budgetMs = computeBudgetMs(1_000 * expected.runSeconds)
+    const { isComplete } = await tuned({ passesSelfTest }, { budgetMs })
+    expect(passesSelfTest).toHaveBeenCalledTimes(expected.trialCount)
+    expect(isComplete).toBe(expected.trialCount === kernelFamilies.length)
+  })
 })
 
 it('keeps a result for 30 days, and one with a problem for a day', () => {
@@ -98,6 +111,7 @@ it('keeps a result for 30 days, and one with a problem for a day', () => {
       kernels: smallVariants,
       gpuMs: 1,
       cpuMs: 9,
+      budgetMs: 0,
       problem: null,
       measuredAtMs: Date.now() - days * 86_400_000,
       ...more,

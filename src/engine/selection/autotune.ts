@@ -4,13 +4,24 @@
  * other is decided (coordinate descent), by whole training steps.
  */
 
-import {
-  type KernelVariants,
-  kernelFamilies,
-  largeVariants,
-  smallVariants,
-  variantsByFamily,
-} from '../backends/wgsl/tiles.ts'
+import { type KernelVariants, kernelFamilies, variantsByFamily } from '../backends/wgsl/tiles.ts'
+
+/**
+ * About the time in which one choice of kernels is compiled, tested and timed, as measured with
+ * ResNet20 on an H200.
+ */
+export const TRIAL_MS = 3_000
+/** Even the longest run waits only this long for autotuning. */
+export const MAX_BUDGET_MS = 18_000
+/**
+ * The share of its computing time that a run may spend on autotuning. The default kernels are
+ * often the best, so the expected gain is small.
+ */
+const BUDGET_SHARE = 0.05
+
+/** The time that measurements may take before a run that computes for `runMs`. */
+export const computeBudgetMs = (runMs: number): number =>
+  Math.min(MAX_BUDGET_MS, BUDGET_SHARE * runMs)
 
 /** A variant must be this much faster to win, so that noise does not decide. */
 const MIN_WINNING_SPEEDUP = 1.03
@@ -28,8 +39,6 @@ export interface KernelTrials {
   measureStepMs(kernels: KernelVariants): Promise<number>
   /** Whether two choices give the same shaders. */
   haveSameShaders(a: KernelVariants, b: KernelVariants): boolean
-  /** Whether to try no more variants. */
-  shouldStop(bestMs: number): boolean
   onProgress?(fraction: number): void
 }
 
@@ -38,24 +47,34 @@ export interface TimedKernels {
   stepMs: number
 }
 
-/** Resolves with null if no kernels pass the self-test. */
-export async function autotune(trials: KernelTrials): Promise<TimedKernels | null> {
-  let best: TimedKernels | null = null
-  // The search starts from the first of these that works. The `plain` kernels have no variants.
-  for (const kernels of [largeVariants, smallVariants, 'plain'] as const)
-    best ??= await runTrial(kernels, trials)
+/**
+ * Looks for faster kernels than `start`, and begins no trial that would exceed the budget.
+ * `isComplete` says whether all variants were tried.
+ */
+export async function autotune(
+  start: TimedKernels,
+  budgetMs: number,
+  trials: KernelTrials,
+): Promise<TimedKernels & { isComplete: boolean }> {
+  const lastStartMs = performance.now() + budgetMs - TRIAL_MS
+  let best = start
   for (const [familyIndex, family] of kernelFamilies.entries()) {
-    trials.onProgress?.((familyIndex + 1) / (kernelFamilies.length + 1))
+    trials.onProgress?.(familyIndex / kernelFamilies.length)
     for (const variant of Object.keys(variantsByFamily[family])) {
-      if (!best || best.kernels === 'plain' || trials.shouldStop(best.stepMs)) return best
+      // The plain kernels have no variants.
+      if (best.kernels === 'plain') break
       const kernels: KernelVariants = { ...best.kernels, [family]: variant }
-      const challenger = trials.haveSameShaders(kernels, best.kernels)
-        ? null
-        : await runTrial(kernels, trials)
-      if (challenger) best = await pickFaster(best, challenger, trials)
+      if (trials.haveSameShaders(kernels, best.kernels)) continue
+      if (performance.now() > lastStartMs) return { ...best, isComplete: false }
+      if (await trials.passesSelfTest(kernels))
+        best = await pickFaster(
+          best,
+          { kernels, stepMs: await trials.measureStepMs(kernels) },
+          trials,
+        )
     }
   }
-  return best
+  return { ...best, isComplete: true }
 }
 
 /** Nudging saves at most 3 ms, which is within the margin of a longer step. */
@@ -78,16 +97,6 @@ export async function isFasterWithNudging(
     plainMs = Math.min(plainMs, await timeAwaitedStep(false))
   }
   return MIN_WINNING_SPEEDUP * nudgedMs < plainMs
-}
-
-async function runTrial(
-  kernels: KernelVariants,
-  trials: KernelTrials,
-): Promise<TimedKernels | null> {
-  const stepMs = (await trials.passesSelfTest(kernels))
-    ? await trials.measureStepMs(kernels)
-    : Number.POSITIVE_INFINITY
-  return Number.isFinite(stepMs) ? { kernels, stepMs } : null
 }
 
 async function pickFaster(

@@ -1,7 +1,10 @@
 /*
- * Decides what computes a run. On WebGPU, that is a chain of fallbacks: autotuned kernels, then
+ * Decides what computes a run. On WebGPU, that is a chain of fallbacks: fast kernels, then
  * plain ones, and with `auto` at last the CPU. A backend from here has passed the self-test for the
  * run, and goes down the same chain when it is reopened after a failure.
+ *
+ * A run waits only for the default kernels to be compiled, tested and timed. All further
+ * measurements must fit into a budget, which is a small share of the run's own time.
  *
  *     const backend = await new BackendSelector().open('auto', getWorkload(config))
  *     backend.choice.reason  // what was chosen, and what was ruled out
@@ -17,11 +20,19 @@ import {
   describeVariants,
   getDefaultVariants,
   type KernelVariants,
+  largeVariants,
+  smallVariants,
 } from '../backends/wgsl/tiles.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import { LabError } from '../base/errors.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { autotune, isFasterWithNudging } from './autotune.ts'
+import {
+  autotune,
+  computeBudgetMs,
+  isFasterWithNudging,
+  MAX_BUDGET_MS,
+  TRIAL_MS,
+} from './autotune.ts'
 import { describeGpuProblem, GpuCache, GpuTrials } from './gpu-trials.ts'
 import { createCreepingProgress } from './steady-progress.ts'
 import { parseFreshTuning, type Tuning, type TuningStore } from './tuning-store.ts'
@@ -34,8 +45,8 @@ const QUICK_STEP_MS = 10
 const QUICK_RUN_MS = 30_000
 /** No variant makes up for a GPU that is this many times slower than the CPU. */
 const HOPELESS_SLOWDOWN = 3
-/** Once kernels work, no further variant is begun after this time. */
-const MAX_TUNING_MS = 15_000
+/** `auto` needs this much from a GPU, because only the CPU's results are bitwise reproducible. */
+const MIN_GPU_SPEEDUP = 1.2
 
 export interface SelectorOptions {
   /** the browser and its version, which has its own shader compiler */
@@ -154,7 +165,7 @@ export class BackendSelector {
     const key = JSON.stringify([
       this.options.name,
       choice.adapter,
-      isAuto ? 'auto' : choice.name,
+      choice.name,
       model.name,
       model.size,
       model.imageShape,
@@ -179,13 +190,16 @@ export class BackendSelector {
         workload,
         `a step takes only ${parallelCpuMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`,
       )
-    tuning ??= await this.autotuneOnce(request, key, cpuMs)
+    tuning ??= await this.timeUntunedKernels(request, key, cpuMs)
+    if (isWorthTuning(request, tuning)) tuning = await this.tuneKernels(request, key, tuning)
     if (tuning.problem) trials.problems.unshift(tuning.problem)
-    const slowdown = isAuto ? await this.compareWithCpu(request, key, tuning) : 0
-    if (slowdown > 1)
+    const speedup = isAuto
+      ? await this.compareWithCpu(request, key, tuning)
+      : Number.POSITIVE_INFINITY
+    if (speedup < MIN_GPU_SPEEDUP)
       return this.fallBackToCpu(
         workload,
-        `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${describeRuledOut(trials)}`,
+        `${describeSlowGpu(speedup, choice)}${describeRuledOut(trials)}`,
       )
     const backend = await this.openFirstThatPasses(request, [tuning.kernels, 'plain'], { tuning })
     // The tuned kernels have failed the self-test. The tuning is marked as expired, so that the
@@ -195,92 +209,119 @@ export class BackendSelector {
     return backend
   }
 
-  /** Returns how many times as long the GPU takes as all threads together. */
+  /** Returns how many times as fast the GPU is as all threads together. */
   private async compareWithCpu(
-    { trials: { workload }, cores = 1, measureContendedMs }: GpuSelectionRequest,
+    request: GpuSelectionRequest,
     key: string,
     tuning: Tuning,
   ): Promise<number> {
+    const { trials, cores = 1, measureContendedMs } = request
     const { gpuMs, cpuMs } = tuning
-    const slowdownWithWholeCores = (gpuMs * cores) / cpuMs
-    const isDecidedWithoutContention = slowdownWithWholeCores <= 1 || gpuMs >= cpuMs
-    if (isDecidedWithoutContention || !measureContendedMs) return slowdownWithWholeCores
+    const computeSpeedup = (threadMs = cpuMs) => threadMs / cores / gpuMs
+    const isDecidedWithoutContention = computeSpeedup() >= MIN_GPU_SPEEDUP || gpuMs >= cpuMs
+    if (isDecidedWithoutContention || !measureContendedMs) return computeSpeedup()
 
-    const releaseLock = await this.options.tunings?.acquireLock?.().catch(() => null)
-    try {
-      // Another tab may have measured it meanwhile, and all must come to the same verdict.
-      const storedTuning = parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
-      const contendedMs = { ...tuning.contendedMs, ...storedTuning?.contendedMs }
-      if (!contendedMs[cores]) {
-        const { choice } = await this.openCpuBackend(workload)
+    return this.withTuningLock(key, async (latestTuning = tuning) => {
+      const contendedMs = { ...latestTuning.contendedMs }
+      // The measurement takes about as long as a trial of kernels.
+      if (!contendedMs[cores] && getBudgetMs(request, tuning) >= TRIAL_MS) {
+        const { choice } = await this.openCpuBackend(trials.workload)
         const stepMs = await measureContendedMs(choice)
-        contendedMs[cores] = stepMs === null ? cpuMs : workload.workers * stepMs
-        await this.storeTuning(key, { ...tuning, contendedMs })
+        contendedMs[cores] = stepMs === null ? cpuMs : trials.workload.workers * stepMs
+        await this.storeTuning(key, { ...latestTuning, contendedMs })
       }
-      return (gpuMs * cores) / contendedMs[cores]
-    } finally {
-      releaseLock?.()
-    }
+      return computeSpeedup(contendedMs[cores])
+    })
   }
 
-  private async autotuneOnce(
-    { isAuto, trials, cores = 1, onProgress }: GpuSelectionRequest,
+  /**
+   * Times the first kernels that pass the self-test. Every tab has to compile and test them anyway,
+   * so all do that at once, and only the timing is left to one of them.
+   */
+  private async timeUntunedKernels(
+    { trials, onProgress }: GpuSelectionRequest,
     key: string,
     cpuMs: number,
   ): Promise<Tuning> {
-    const { tunings } = this.options
+    onProgress?.('self-test', 0)
+    for (const kernels of [largeVariants, smallVariants, 'plain'] as const) {
+      if (!(await trials.passesSelfTest(kernels))) continue
+      const tuning = await this.withTuningLock(key, async (tuningOfAnotherTab) => {
+        if (tuningOfAnotherTab) return tuningOfAnotherTab
+        const gpuMs = await trials.measureStepMs(kernels)
+        if (!Number.isFinite(gpuMs)) return null
+        const isNudging = await isFasterWithNudging({ kernels, stepMs: gpuMs }, (isNudged) =>
+          trials.timeAwaitedStep(kernels, isNudged),
+        )
+        return this.storeTuning(key, {
+          version: 1,
+          kernels,
+          gpuMs,
+          cpuMs,
+          budgetMs: 0,
+          isNudging,
+          problem: trials.problems[0] ?? null,
+          measuredAtMs: Date.now(),
+        })
+      })
+      if (tuning) return tuning
+    }
+    throw new Error(trials.problems.at(-1))
+  }
+
+  private tuneKernels(request: GpuSelectionRequest, key: string, known: Tuning): Promise<Tuning> {
+    const { trials, onProgress } = request
     const { model, batch } = trials.workload
     onProgress?.('autotuning', 0)
-    const releaseLock = await tunings?.acquireLock?.().catch(() => null)
-    try {
-      const tuningOfAnotherTab = await this.findTuning(key)
-      if (tuningOfAnotherTab) return tuningOfAnotherTab
+    return this.withTuningLock(key, async (tuning = known) => {
+      if (!isWorthTuning(request, tuning)) return tuning
       const gpu = await trials.open()
-      let firstResultMs: number | null = null
-      const winner = await autotune({
+      const budgetMs = getBudgetMs(request, tuning)
+      const start = { kernels: tuning.kernels, stepMs: tuning.gpuMs }
+      const { kernels, stepMs, isComplete } = await autotune(start, budgetMs, {
         passesSelfTest: (kernels) => trials.passesSelfTest(kernels),
         measureStepMs: (kernels) => trials.measureStepMs(kernels),
         haveSameShaders: (a, b) =>
           gpu.generateStepCode(model, batch, a) === gpu.generateStepCode(model, batch, b),
-        shouldStop(bestMs) {
-          firstResultMs ??= performance.now()
-          return (
-            performance.now() - firstResultMs > MAX_TUNING_MS ||
-            (isAuto && bestMs * cores > HOPELESS_SLOWDOWN * cpuMs)
-          )
-        },
         onProgress: (fraction) => onProgress?.('autotuning', fraction),
       })
-      if (!winner) throw new Error(trials.problems.at(-1))
-      const isNudging = await isFasterWithNudging(winner, (isNudged) =>
-        trials.timeAwaitedStep(winner.kernels, isNudged),
-      )
-      const [problem = null] = trials.problems
-      const tuning: Tuning = {
-        version: 1,
-        kernels: winner.kernels,
-        gpuMs: winner.stepMs,
-        isNudging,
-        cpuMs,
-        problem,
-        measuredAtMs: Date.now(),
-      }
-      await this.storeTuning(key, tuning)
-      return tuning
+      return this.storeTuning(key, {
+        ...tuning,
+        kernels,
+        gpuMs: stepMs,
+        budgetMs: isComplete ? MAX_BUDGET_MS : budgetMs,
+        problem: tuning.problem ?? trials.problems[0] ?? null,
+      })
+    })
+  }
+
+  /**
+   * Measures while no other tab or process does. The measurement gets the latest tuning, because
+   * another tab may have done the work meanwhile, and all must come to the same verdict.
+   */
+  private async withTuningLock<Result>(
+    key: string,
+    measure: (latestTuning: Tuning | undefined) => Promise<Result>,
+  ): Promise<Result> {
+    const releaseLock = await this.options.tunings?.acquireLock?.().catch(() => null)
+    try {
+      return await measure((await this.findTuning(key)) ?? undefined)
     } finally {
       releaseLock?.()
     }
   }
 
-  private async storeTuning(key: string, tuning: Tuning): Promise<void> {
+  private async storeTuning(key: string, tuning: Tuning): Promise<Tuning> {
     this.tuningsByKey.set(key, tuning)
     await this.options.tunings?.put(key, tuning).catch(logIgnored('backend', 'storing a tuning'))
+    return tuning
   }
 
+  /** The store comes first, because other tabs may have added to it. */
   private async findTuning(key: string): Promise<Tuning | null> {
     return (
-      parseFreshTuning(this.tuningsByKey.get(key)) ??
-      parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
+      parseFreshTuning(await this.options.tunings?.get(key).catch(() => null)) ??
+      parseFreshTuning(this.tuningsByKey.get(key))
     )
   }
 
@@ -317,16 +358,17 @@ export class BackendSelector {
       return this.openFirstThatPasses(
         { ...request, onProgress: undefined },
         areKernelsSuspect ? remainingCandidates : candidates,
-        { lastLossAtMs: nowMs },
+        { tuning: areKernelsSuspect ? undefined : tuning, lastLossAtMs: nowMs },
       )
     }
+    const kernelKind = kernels === 'plain' ? kernels : tuning?.budgetMs ? 'autotuned' : 'untuned'
     let reopened: Promise<Backend> | null = null
     return {
       ...backend,
       kernels,
       choice: {
         ...backend.choice,
-        reason: `${backend.choice.reason}, with ${kernels === 'plain' ? kernels : 'autotuned'} kernels${describeRuledOut(trials)}`,
+        reason: `${backend.choice.reason}, with ${kernelKind} kernels${describeRuledOut(trials)}`,
       },
       fallsBack: isAuto,
       reopen: () => {
@@ -363,6 +405,31 @@ export class BackendSelector {
     return { ...this.nonGpuBackend, choice }
   }
 }
+
+/** The time that this run may spend on measurements, from its duration on the faster device. */
+function getBudgetMs(
+  { isAuto, trials, cores = 1, workloadCount = 1 }: GpuSelectionRequest,
+  { gpuMs, cpuMs }: Tuning,
+): number {
+  const stepMs = isAuto ? Math.min(gpuMs, cpuMs / cores) : gpuMs
+  return computeBudgetMs(stepMs * trials.workload.gradients * workloadCount)
+}
+
+/** Whether this run can pay for at least one trial more than the stored tuning has had. */
+function isWorthTuning(request: GpuSelectionRequest, tuning: Tuning): boolean {
+  const { isAuto, cores = 1 } = request
+  const isHopeless = isAuto && tuning.gpuMs * cores > HOPELESS_SLOWDOWN * tuning.cpuMs
+  return (
+    tuning.kernels !== 'plain' &&
+    !isHopeless &&
+    getBudgetMs(request, tuning) >= tuning.budgetMs + TRIAL_MS
+  )
+}
+
+const describeSlowGpu = (speedup: number, { adapter }: BackendChoice) =>
+  speedup < 1
+    ? `it is ${Number((1 / speedup).toPrecision(2))} times as fast here as the GPU ${adapter}`
+    : `the GPU ${adapter} is less than ${MIN_GPU_SPEEDUP} times as fast here`
 
 const describeRuledOut = ({ problems: [first] }: GpuTrials) =>
   first ? ` (other kernels were ruled out: ${first})` : ''

@@ -32,6 +32,11 @@ const tuningSchema = z.object({
   gpuMs: z.number().positive(),
   cpuMs: z.number().positive(),
   /**
+   * The budget with which variants were tried, so that only a longer run tries more. It is 0 if
+   * none was tried, and the maximum if all were.
+   */
+  budgetMs: z.number().nonnegative(),
+  /**
    * For each number of threads: the time of a step of all workers on one thread, while all threads
    * compute. It is measured only if it decides between GPU and CPU.
    */

@@ -7,7 +7,7 @@ import { withGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { findDpSgd } from '../protection/privacy.ts'
 import { freezesBatchNorm } from '../settings/constraints/training.ts'
-import { usesClientSampling } from '../settings/fields/clients.ts'
+import { countRoundsPerEpoch, usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
 import { type BackendLoop, createTrainingLoop, timeLoops } from './training-loop.ts'
@@ -18,7 +18,7 @@ export interface Workload {
   batch: number
   /** number of workers whose gradients a GPU computes at once */
   workers: number
-  /** number of gradients of each worker; Infinity if it is not known */
+  /** number of gradients of each worker; Infinity for a benchmark */
   gradients: number
   /** number of test examples; 0 if nothing is evaluated */
   evaluated: number
@@ -36,7 +36,7 @@ export function getWorkload(config: RunConfig, workers = 1): Workload {
   // DP-SGD needs the gradient of each example.
   const batch = findDpSgd(config) ? 1 : config.batchSize
   const gradients = usesClientSampling(config)
-    ? Number.POSITIVE_INFINITY
+    ? ((config.steps / countRoundsPerEpoch(config)) * config.trainImages) / batch / config.workers
     : (config.steps * config.batchSize) / batch
   return {
     model,
