@@ -115,9 +115,9 @@ const configs = fc
 const copied = (config: RunConfig, ...backends: ({ name: 'wgsl' | 'simd' } | null)[]) =>
   formatRepeatCommand(buildRepeatCommand({ config, backends }), 'lab')
 
-/** The settings that matter in a simulation, where `auto` takes `simd`. */
+/** The settings that matter in a simulation. */
 function effective(config: RunConfig): Draft {
-  const draft = toDraft({ ...config, backend: config.backend === 'simd' ? 'auto' : config.backend })
+  const draft = toDraft(config)
   return Object.fromEntries(
     Object.entries(draft).filter(([path]) => isFieldShown(path, draft, true)),
   )
@@ -140,14 +140,14 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it('the command has as few flags as possible, and names the GPU backend that a browser has chosen', () => {
+it('the command has as few flags as possible, and names the backend that auto has chosen', () => {
   const config = parseRunConfig({ algorithm: { id: 'gt-dsum' } })
   expect(copied(config)).toBe('lab simulate --algorithm gt-dsum')
   expect(copied(parseRunConfig({ augment: false, epochs: 2 }))).toBe(
     'lab simulate --epochs 2 --augment false',
   )
   expect(copied(config, { name: 'simd' }, { name: 'simd' })).toBe(
-    'lab simulate --algorithm gt-dsum',
+    'lab simulate --algorithm gt-dsum --backend simd',
   )
   expect(copied(config, { name: 'wgsl' }, { name: 'wgsl' })).toBe(
     'lab simulate --algorithm gt-dsum --backend wgsl',
@@ -194,7 +194,7 @@ it('the command omits only settings on which the model does not depend', async (
   })
   const command = copied(config)
   expect(command).toBe(
-    'lab simulate --train-images 60 --test-images 10 --partition iid --workers 3 --steps 10 --batch-size 4',
+    'lab simulate --train-images 60 --test-images 10 --partition iid --workers 3 --steps 10 --batch-size 4 --backend simd',
   )
   const resultOf = async (config: RunConfig) =>
     (

@@ -5,7 +5,6 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { setWebGpuInstaller } from '../engine/index.ts'
 import { commandExtras } from '../extras/commands.ts'
 import { truncateLongLines } from './help/help-style.ts'
 import { createLabProgram, refuseMangledFlags } from './program.ts'
@@ -17,7 +16,7 @@ import {
   quoteShellWord,
   userFolder,
 } from './system/paths.ts'
-import { installWebGpu } from './system/set-up.ts'
+import { setUpNodeGpu } from './system/set-up.ts'
 import { watchStandardStreams } from './system/standard-streams.ts'
 import { enableWideSimd } from './system/wide-vectors.ts'
 import { isDiskFull } from './system/write-error.ts'
@@ -32,7 +31,7 @@ process.chdir(userFolder)
 
 try {
   enableWideSimd()
-  setWebGpuInstaller(installWebGpu)
+  setUpNodeGpu()
   refuseMangledFlags(process.argv.slice(2))
   await createLabProgram(commandExtras).parseAsync()
 } catch (error) {

@@ -53,11 +53,11 @@ interface SimulateFlags extends RunFlags {
 export function createSimulateCommand(extras: Extras): Command {
   const command = addRunFlags(new Command('simulate'), extras)
     .description(
-      'Train simulated workers without a browser; gives bitwise the same results as real tabs',
+      'Train simulated workers without a browser; on the CPU, gives bitwise the same results as real tabs',
     )
     .option(
       '--threads <number>',
-      'threads to spread the workers over, at most one for each; a single worker can use them all; default: one for each core. With wgsl always 1, for there is one GPU. The numbers are the same',
+      'threads to spread the workers over, at most one for each; a single worker can use them all; default: one for each core. On a GPU always 1. The numbers are the same',
       createPositiveIntegerParser('--threads'),
     )
     .option(

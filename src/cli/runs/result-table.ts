@@ -3,6 +3,7 @@
  * about accuracy, traffic and privacy. The averaged model is the mean of the workers' local models.
  */
 
+import { mayHaveGpu } from '../../../setup/chromium.mjs'
 import {
   describeTestSets,
   listClassNotes,
@@ -18,6 +19,7 @@ import {
   getPrivacyUnit,
   getProgressUnit,
   getTask,
+  isOnGpu,
   isPersonalized,
   payloadKinds,
   resolveInputFormat,
@@ -25,6 +27,13 @@ import {
   sum,
   truncateText,
 } from '../../engine/index.ts'
+
+/** Says why `auto` has taken the CPU, once for each reason. Empty on a machine without a GPU. */
+export function explainCpuChoice({ config, workers }: RunSummary, hasGpu = mayHaveGpu()): string[] {
+  if (config.backend !== 'auto' || !hasGpu) return []
+  const cpuWorkers = workers.filter(({ backend }) => backend !== 'unknown' && !isOnGpu(backend))
+  return [...new Set(cpuWorkers.map(({ reason }) => `backend: ${reason}`))]
+}
 
 export function formatRunResult(summary: RunSummary): string {
   const { config, loss, sentBytes, personalizedAccuracy } = summary
@@ -73,6 +82,7 @@ export function formatRunResult(summary: RunSummary): string {
   return [
     ...alignColumns(rows),
     '',
+    ...explainCpuChoice(summary),
     `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracyOrR2?.averaged ?? null)}${aboutLocalModels(`, workers' mean ${formatPercent(accuracyOrR2?.mean ?? null)}, worst ${formatPercent(accuracyOrR2?.worst ?? null)}`)}`,
     ...(testSetTexts.averaged
       ? [

@@ -18,7 +18,7 @@ import { type BackendChoice, type MetricEvent, parseRunConfig } from '../../engi
 import { zeroPayload } from '../../p2p/index.ts'
 import { quoteShellWord } from '../system/paths.ts'
 import { readInterruptedRun } from './interrupted-run.ts'
-import { formatRunResult } from './result-table.ts'
+import { explainCpuChoice, formatRunResult } from './result-table.ts'
 import {
   CheckpointSkipped,
   makeResultsFolder,
@@ -134,6 +134,20 @@ describe('the summary', () => {
     expect(formatRunResult(summary)).toContain(
       'sent 0.00 MB payload (model 60 %, momentum 40 %), 0.00 MB framing, 0.00 MB control',
     )
+  })
+
+  it('says why auto has left out a GPU, if there is one', () => {
+    const [worker] = summary.workers
+    const onCpu = { ...worker, backend: 'int16', reason: 'the GPU is slow' }
+    const explain = (backend: 'auto' | 'int16', hasGpu: boolean) => {
+      const workers = [{ ...worker, backend: 'wgsl' }, onCpu, onCpu]
+      return explainCpuChoice(
+        { ...summary, config: { ...summary.config, backend }, workers },
+        hasGpu,
+      )
+    }
+    expect(explain('auto', true)).toEqual(['backend: the GPU is slow'])
+    expect([...explain('auto', false), ...explain('int16', true)]).toEqual([])
   })
 
   it('names the tab that the others waited for longest', () => {

@@ -1,6 +1,7 @@
+import { listDawnOptions, mayHaveGpu } from '../../../setup/chromium.mjs'
 import { logTo, setUp } from '../../../setup/index.mjs'
 import { installPackages } from '../../../setup/packages.mjs'
-import { getErrorMessage } from '../../engine/index.ts'
+import { configureNodeGpu, getErrorMessage } from '../../engine/index.ts'
 import { isPackage } from './paths.ts'
 
 /**
@@ -22,11 +23,19 @@ export async function ensurePrerequisites(needs: {
   if (chromium) process.env.TABSWARM_CHROMIUM = chromium
 }
 
+/** Tells the engine of this thread about the machine's GPU. This neither installs nor loads anything. */
+export const setUpNodeGpu = (): void =>
+  configureNodeGpu({
+    mayHaveGpu: mayHaveGpu(),
+    install: installWebGpu,
+    dawnOptions: listDawnOptions(),
+  })
+
 /**
  * Installs Dawn, the WebGPU implementation for Node, in a checkout. If that fails, it says so, and
  * the lab goes on as on a machine without WebGPU.
  */
-export async function installWebGpu(): Promise<void> {
+async function installWebGpu(): Promise<void> {
   const log = logTo(process.stderr)
   if (!isPackage)
     await installPackages(['webgpu'], log).catch((error) => log(getErrorMessage(error)))

@@ -20,8 +20,7 @@ class LibraryThread {
     const { port1, port2 } = new MessageChannel()
     this.port = port1
     const workers = [{ port: port2, folder: null, sendsModels: true, readsLocalFiles }]
-    // As in `lab simulate`, a GPU is used only when it is asked for, because it rounds differently.
-    this.thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) =>
+    this.thread = startTrainingThread({ backend: 'auto', workers }, ({ message }) =>
       this.onError(message),
     )
   }

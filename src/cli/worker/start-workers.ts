@@ -7,10 +7,10 @@ import { createHash } from 'node:crypto'
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { mayHaveGpu } from '../../../setup/chromium.mjs'
 import type { RoomExtra, WorkerEvent } from '../../cluster/index.ts'
 import { HeadlessWorker, type RoomAddress } from '../../library/index.ts'
 import { openFolderTabStorage } from './folder-storage.ts'
-import { hasGpu } from './gpu.ts'
 import { providePageGlobals } from './page-globals.ts'
 import { startTrainingThread, type TrainingThreadData } from './start-training-thread.ts'
 
@@ -53,7 +53,7 @@ export function startHeadlessWorkers({
 }: WorkersOptions): HeadlessWorker[] {
   providePageGlobals()
   // WebGPU works only in one thread of a process, which is enough to keep the GPU busy.
-  const usesGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
+  const usesGpu = backend === 'wgsl' || (backend === 'auto' && mayHaveGpu())
   const workersByThread: TrainingThreadData['workers'][] = Array.from(
     { length: usesGpu ? 1 : Math.min(workerCount, cores) },
     () => [],

@@ -12,31 +12,21 @@ import {
   type WorkerCommand,
   type WorkerEvent,
 } from '../../cluster/index.ts'
-import { chooseBackend, setWebGpuInstaller } from '../../engine/index.ts'
+import { chooseBackend } from '../../engine/index.ts'
 import { dataSources } from '../../extras/data.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
-import { installWebGpu } from '../system/set-up.ts'
+import { setUpNodeGpu } from '../system/set-up.ts'
 import { nodeBackendOptions } from '../system/tunings.ts'
 import { startSimulationThread } from '../threads/start-thread.ts'
 import { openFolderStateStore } from './folder-storage.ts'
-import { hasGpu } from './gpu.ts'
 import type { TrainingThreadData } from './start-training-thread.ts'
 
 const { backend: defaultBackend, keepsSimd, workers }: TrainingThreadData = workerData
-setWebGpuInstaller(installWebGpu)
+setUpNodeGpu()
 
-const chooseThreadBackend: typeof chooseBackend = async (requestedBackend) => {
-  const effectiveBackend = requestedBackend === 'auto' ? defaultBackend : requestedBackend
-  // Outside a browser, `auto` considers the GPU only when it is told to.
-  const autoConsidersGpu = true
-  if (effectiveBackend !== 'auto' || hasGpu)
-    return chooseBackend(effectiveBackend, autoConsidersGpu)
-  return {
-    ...(await chooseBackend('simd')),
-    reason: 'the compiled engine on the CPU, because this computer has no GPU',
-  }
-}
+const chooseThreadBackend: typeof chooseBackend = (requestedBackend) =>
+  chooseBackend(requestedBackend === 'auto' ? defaultBackend : requestedBackend)
 
 /**
  * Returns whether an event is worth sending. Events of the type `insight` carry data for display,

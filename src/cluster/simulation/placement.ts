@@ -43,7 +43,10 @@ export interface Machine {
   memory: MachineMemory | null
 }
 
-type PlacementRequest = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
+type PlacementRequest = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'> & {
+  /** The backend for the threads to open, if the caller has compared GPU and CPU itself. */
+  choice?: BackendChoice
+}
 type OptionsAfterPlacement = Omit<
   SimulationOptions,
   'config' | 'links' | 'backend' | 'dataAccess' | 'ports'
@@ -74,7 +77,7 @@ export interface Placement {
  * @throws LabError if the backend, the memory or the data set is not available here
  */
 export async function placeSimulation(
-  { config, links, ...progressOptions }: PlacementRequest,
+  { config, links, choice, ...progressOptions }: PlacementRequest,
   machine: Machine,
   backend?: Backend,
 ): Promise<Placement> {
@@ -85,7 +88,8 @@ export async function placeSimulation(
     backend ??
     (localDataAccess && (await openBackendFor(config, localWorkers, computer, progressOptions)))
   const usefulThreads = countUsefulThreads(config, Boolean(links), maxThreads)
-  const backendChoice = localBackend?.choice ?? (await backends.choose(config.backend, config))
+  const backendChoice =
+    localBackend?.choice ?? choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
   const wantedThreads = isOnGpu(backendChoice.name) ? 1 : usefulThreads
   const cores = await machine.takeCores?.(wantedThreads)

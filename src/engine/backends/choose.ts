@@ -2,8 +2,17 @@
 
 import { LabError } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
-import { FLOAT16_FEATURE, findGpu, requestAdapter } from './gpu.ts'
+import {
+  explainMissingAdapter,
+  FLOAT16_FEATURE,
+  findGpu,
+  mayHaveAdapter,
+  requestAdapter,
+} from './gpu.ts'
 import type { BackendChoice, BackendName, backendNames, WgslName } from './types.ts'
+
+const NVIDIA_FLOAT16_ADVICE =
+  ' (on Linux, they need NVIDIA’s driver 615.71 or newer, or TABSWARM_NVIDIA_F16=1 for the commands)'
 
 export const isWgsl = (name: string): name is WgslName => name === 'wgsl' || name === 'wgsl-f16'
 
@@ -14,14 +23,13 @@ export const isOnGpu = (name: string): boolean =>
 /**
  * Chooses the backend that was requested, with a sentence that gives the reason. `auto` takes the
  * compiled engine: on WebGPU if there is a hardware adapter, and otherwise on SIMD WebAssembly,
- * because a software adapter uses the same CPU and is slower. Node uses wgsl only when asked for
- * it.
+ * because a software adapter uses the same CPU and is slower.
  * @param autoLooksForGpu whether `auto` looks for a WebGPU adapter
  * @throws LabError `backend` if the requested backend does not work here
  */
 export async function chooseBackend(
   requested: (typeof backendNames)[number],
-  autoLooksForGpu = inBrowser(),
+  autoLooksForGpu = mayHaveAdapter(),
 ): Promise<BackendChoice> {
   const { adapter, hardware, missingReason, hasFloat16 } = await findAdapter(
     requested,
@@ -52,7 +60,9 @@ export async function chooseBackend(
     )
   if (needsWebGpu && !adapter) throw createRefusal(`but ${missingReason}`)
   if (requested === 'wgsl-f16' && !hasFloat16)
-    throw createRefusal(`but there are no 16-bit floats in the shaders of ${adapter}`)
+    throw createRefusal(
+      `but there are no 16-bit floats in the shaders of ${adapter}${adapter?.includes('nvidia') ? NVIDIA_FLOAT16_ADVICE : ''}`,
+    )
   if (requested === 'webgpu' && !inBrowser())
     throw createRefusal('which is tfjs on WebGPU and needs a browser (wgsl does not)')
   if (requested === 'webgl' && !inBrowser()) throw createRefusal('which needs a browser')
@@ -97,7 +107,7 @@ async function findAdapter(requested: string, autoLooksForGpu: boolean): Promise
     hasFloat16: false,
   })
   if (!inBrowser() && !isWgsl(requested) && !(requested === 'auto' && autoLooksForGpu))
-    return noAdapter('WebGPU is used in Node only when wgsl is asked for')
+    return noAdapter('this computer has no GPU')
   const gpu = await findGpu()
   if (!gpu && !inBrowser()) return noAdapter('the package webgpu cannot be loaded here')
   if (!gpu)
@@ -107,12 +117,7 @@ async function findAdapter(requested: string, autoLooksForGpu: boolean): Promise
         : 'WebGPU needs a secure address (https or localhost)',
     )
   const adapter = await requestAdapter()
-  if (!adapter)
-    return noAdapter(
-      inBrowser()
-        ? 'this browser found no WebGPU adapter'
-        : 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)',
-    )
+  if (!adapter) return noAdapter(explainMissingAdapter())
   const { vendor, architecture, description, isFallbackAdapter } =
     adapter.info as GPUAdapterInfo & { isFallbackAdapter?: boolean }
   const name =

@@ -5,6 +5,7 @@
 import { logIgnored } from '../base/debug-log.ts'
 import { getErrorMessage, LabError } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
+import { sleep } from '../base/yield.ts'
 import { Deadline } from './deadline.ts'
 
 /** the WebGPU feature for 16-bit floats in shaders */
@@ -14,17 +15,29 @@ export const SUBGROUPS_FEATURE = 'subgroups'
 
 /** A driver that does not even name its adapter within this time counts as none. */
 const ADAPTER_TIMEOUT_MS = 60_000
+/** While Chromium restarts its GPU process, it gives no adapter. A page asks again after this time. */
+const ADAPTER_RETRY_MS = 250
 
-let gpuFromPackage: Promise<GPU | null> | null = null
-let installPackage = async () => {}
-
-/**
- * Registers the function that installs the package `webgpu`. In a checkout of the repository, that
- * package is only installed when it is first needed.
- */
-export function setWebGpuInstaller(install: () => Promise<void>): void {
-  installPackage = install
+/** What the engine needs to know about WebGPU in Node. */
+interface NodeGpu {
+  /** False if the machine certainly has no GPU, so that `auto` does not load the package. */
+  mayHaveGpu: boolean
+  /** Installs the package `webgpu`, which a checkout of the repository does on first use. */
+  install(): Promise<void>
+  dawnOptions: string[]
 }
+
+let nodeGpu: NodeGpu = { mayHaveGpu: false, install: async () => {}, dawnOptions: [] }
+let gpuFromPackage: Promise<GPU | null> | null = null
+let adapterHistory: 'not asked' | 'never found' | 'found' = 'not asked'
+
+/** Each thread of Node that chooses or opens a backend calls this first. */
+export function configureNodeGpu(configuration: NodeGpu): void {
+  nodeGpu = configuration
+}
+
+/** Whether looking for an adapter is worth its time. */
+export const mayHaveAdapter = (): boolean => inBrowser() || nodeGpu.mayHaveGpu
 
 /**
  * Returns the WebGPU entry point, from the browser or, in Node, from the `webgpu` package. Null if
@@ -45,14 +58,32 @@ export async function findGpu(): Promise<GPU | null> {
  */
 export async function requestAdapter(): Promise<GPUAdapter | null> {
   const gpu = await findGpu()
+  if (!gpu) return null
   const adapterOptions = { powerPreference: 'high-performance' } as const
   const requestAnyAdapter = async () =>
-    (await gpu?.requestAdapter(adapterOptions)) ??
-    (await gpu?.requestAdapter({ ...adapterOptions, featureLevel: 'compatibility' })) ??
-    null
-  return new Deadline(ADAPTER_TIMEOUT_MS)
-    .watch('looking for an adapter', requestAnyAdapter())
+    (await gpu.requestAdapter(adapterOptions)) ??
+    (await gpu.requestAdapter({ ...adapterOptions, featureLevel: 'compatibility' }))
+  const requestWithRetry = async () => {
+    const adapter = await requestAnyAdapter()
+    // A machine without a GPU waits only the first time.
+    if (adapter || !inBrowser() || adapterHistory === 'never found') return adapter
+    await sleep(ADAPTER_RETRY_MS)
+    return requestAnyAdapter()
+  }
+  const adapter = await new Deadline(ADAPTER_TIMEOUT_MS)
+    .watch('looking for an adapter', requestWithRetry())
     .catch(logIgnored('backend', 'looking for a GPU adapter', null))
+  if (adapterHistory !== 'found') adapterHistory = adapter ? 'found' : 'never found'
+  return adapter
+}
+
+/** Says why `requestAdapter` has given null, although there is WebGPU. */
+export function explainMissingAdapter(): string {
+  if (!inBrowser())
+    return 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)'
+  return adapterHistory === 'found'
+    ? 'this browser no longer gives its WebGPU adapter (after repeated GPU crashes, Chrome withholds it for two minutes; the next run asks again)'
+    : 'this browser found no WebGPU adapter'
 }
 
 /** Whether shaders can use 16-bit floats here. */
@@ -70,7 +101,7 @@ export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
   if (!adapter)
     throw new LabError(
       'backend',
-      'backend: got wgsl, but there is no WebGPU adapter here; simd, wasm and cpu need none',
+      `backend: got wgsl, but ${explainMissingAdapter()}; simd, wasm and cpu need none`,
     )
   const {
     maxBufferSize,
@@ -102,11 +133,11 @@ export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
 async function loadPackage(): Promise<GPU | null> {
   // The name is a variable, so that the package is not bundled for the browser.
   const name = 'webgpu'
-  await installPackage()
+  await nodeGpu.install()
   try {
     const { create, globals } = (await import(/* @vite-ignore */ name)) as typeof import('webgpu')
     Object.assign(globalThis, globals)
-    return create([])
+    return create(nodeGpu.dawnOptions)
   } catch {
     return null
   }

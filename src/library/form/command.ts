@@ -182,20 +182,15 @@ const evaluationTimingSettings: ReadonlySet<string> = new Set([
   'interimTestImages',
 ])
 
-/**
- * Returns the backend that the command must name. In a browser, `auto` takes a GPU if there is one.
- * On the command line it never does, so the command must ask for it.
- */
+/** Returns the backend that the run has used, because `auto` may take another one elsewhere. */
 function findBackendToRepeat({
-  config: { backend, preferInt16 },
+  config: { backend },
   backends = [],
 }: PastRun): RunConfig['backend'] {
   const [firstBackend] = backends
   const isUniform =
     firstBackend && backends.every((workerBackend) => workerBackend?.name === firstBackend.name)
-  const usedBackend = backend === 'auto' && isUniform ? firstBackend.name : backend
-  const commandLineDefault = preferInt16 ? 'int16' : 'simd'
-  return usedBackend === commandLineDefault ? 'auto' : usedBackend
+  return backend === 'auto' && isUniform ? firstBackend.name : backend
 }
 
 /**

@@ -10,6 +10,7 @@ import { getSpeedKey, measureRunSpeed, type RunSpeed } from '../../../../engine/
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { formatRowSettings } from '../../sweep/table.ts'
 import { countRuns, listExpectedRuns } from '../../sweep/tuning.ts'
+import { createSweepBackendChooser } from './backend.ts'
 
 /**
  * Estimates how long a sweep takes on this machine, by measuring a few steps of each model. Time
@@ -22,14 +23,17 @@ export async function estimateSeconds(
   threads: number,
   speeds = new Map<string, RunSpeed>(),
 ): Promise<number> {
+  const chooseBackend = createSweepBackendChooser(threads)
   let seconds = 0
   for (const { config } of listExpectedRuns(plan)) {
-    const key = getSpeedKey(config)
-    const speed = speeds.get(key) ?? (await measureRunSpeed(config, nodeBackendOptions))
+    const chosenConfig = { ...config, backend: (await chooseBackend(config)).name }
+    const key = getSpeedKey(chosenConfig)
+    const speed = speeds.get(key) ?? (await measureRunSpeed(chosenConfig, nodeBackendOptions))
     speeds.set(key, speed)
-    seconds += estimateComputeSeconds(config, speed)
+    // All threads share one GPU.
+    seconds += estimateComputeSeconds(config, speed) / (speed.isOnGpu ? 1 : threads)
   }
-  return seconds / threads
+  return seconds
 }
 
 /** Lists the runs of a sweep, and estimates how long they take. */

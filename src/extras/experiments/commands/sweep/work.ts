@@ -24,6 +24,7 @@ import {
   yieldWithHookBeforeLast,
 } from '../../../../cluster/index.ts'
 import {
+  type BackendChoice,
   BackendSelector,
   findUserData,
   getErrorMessage,
@@ -43,6 +44,7 @@ import {
 import { createStateDictSideFile } from '../../../models/export/state-dict.ts'
 import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
+import { createSweepBackendChooser } from './backend.ts'
 import { QueueError } from './database.ts'
 import type { Job, Progress, RunOutcome, SweepQueue, TakenJob } from './queue.ts'
 
@@ -83,6 +85,8 @@ interface ActiveRun {
 }
 
 const POLL_INTERVAL_MS = 300
+/** A second run fills the pauses of the first. More would mostly take the GPU's memory. */
+const MAX_AUTO_GPU_RUNS = 2
 /** The lease is renewed this often, and at least four times before it expires. */
 const LEASE_RENEWAL_INTERVAL_MS = 2_000
 /**
@@ -104,6 +108,7 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
   const activeRuns = new Map<string, ActiveRun>()
   const stopRenewing = new AbortController()
   const renewing = renewLeaseRegularly(queue, activeRuns, stopRenewing.signal).catch(fail)
+  const chooseBackend = createSweepBackendChooser(threads)
   const preparationByDataset = new Map<string, Promise<unknown>>()
   const prepareDataset = (name: string) => {
     const preparation =
@@ -136,11 +141,19 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
         }
         activeRuns.set(job.key, run)
         options.onTake?.(job)
-        run.completion = executeJob(job, run, {
-          ...options,
-          prepare: prepareDataset,
-          signal: AbortSignal.any([signal, takeover.signal]),
+        const choosing = chooseBackend(job.config).then((choice) => {
+          if (job.config.backend === 'auto' && isOnGpu(choice.name))
+            run.threads = Math.ceil(threads / MAX_AUTO_GPU_RUNS)
+          return choice
         })
+        run.completion = choosing
+          .then((choice) =>
+            executeJob(job, run, choice, {
+              ...options,
+              prepare: prepareDataset,
+              signal: AbortSignal.any([signal, takeover.signal]),
+            }),
+          )
           .catch(async (error) => {
             // A run that is stopped during its preparation has nothing to save.
             if (signal.aborted) await queue.returnToQueue(job.key)
@@ -153,6 +166,8 @@ export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
           })
           .catch(fail)
           .finally(() => activeRuns.delete(job.key))
+        // The backend decides how many threads are left. If there is none, `completion` says why.
+        await Promise.allSettled([choosing])
       } else if (activeRuns.size === 0 && shouldStopWhenIdle()) break
       else
         await Promise.race([
@@ -214,6 +229,7 @@ async function loadImportedWorkers(
 async function executeJob(
   job: TakenJob,
   { threads, progress }: ActiveRun,
+  choice: BackendChoice,
   {
     queue,
     folder: sweepFolder,
@@ -245,15 +261,15 @@ async function executeJob(
   // On a CPU, simulated clients are played by one worker for each thread, because more models would
   // not fit into the cache. A GPU trains the clients of all workers at once.
   const workers =
-    usesClientSampling(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
+    usesClientSampling(job.config) && !isOnGpu(choice.name) ? threads : job.config.workers
   // Only a run that continues can have been begun by an earlier trainer.
   const { earlierTrainer, ...settings } = job.config
   const config = checkpoint?.config ?? { ...settings, workers }
   const userData = findUserData(config)
-  // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it
+  // If this machine lacks the data set, this throws and stops it, instead of letting it
   // fail one run after another.
   const placement = await placeSimulation(
-    { config },
+    { config, choice },
     {
       backends: new BackendSelector(),
       maxThreads: threads,
