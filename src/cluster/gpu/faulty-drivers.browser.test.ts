@@ -271,7 +271,7 @@ it('starts a short run with the default kernels, and leaves the variants to a lo
   /** Returns the number of shaders that a new tab compiles, and its kernels. */
   const open = async (gradients: number) => {
     const shadersBefore = driver.shaders
-    const { choice } = await select(convolutional, { tunings, gradients })
+    const { choice } = await select({ ...convolutional, backend: 'wgsl' }, { tunings, gradients })
     return { shaders: driver.shaders - shadersBefore, reason: choice.reason }
   }
   const first = await open(2)
