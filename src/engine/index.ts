@@ -30,7 +30,7 @@ export { computeUpdateDirection, takeObservedStep } from './algorithms/watch.ts'
 // Backends, which compute a model on the CPU or with WebGPU.
 
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
-export { configureNodeGpu, hasFloat16Shaders } from './backends/gpu.ts'
+export { closeGpuForGood, configureNodeGpu, hasFloat16Shaders } from './backends/gpu.ts'
 export {
   loadGpuEstimator,
   loadPlanBytes,

@@ -2,6 +2,7 @@ import { listDawnOptions, mayHaveGpu } from '../../../setup/chromium.mjs'
 import { logTo, setUp } from '../../../setup/index.mjs'
 import { installPackages } from '../../../setup/packages.mjs'
 import { configureNodeGpu, getErrorMessage } from '../../engine/index.ts'
+import { endOnlyOnRequest } from '../threads/end-thread.ts'
 import { isPackage } from './paths.ts'
 
 /**
@@ -27,7 +28,7 @@ export async function ensurePrerequisites(needs: {
 export const setUpNodeGpu = (): void =>
   configureNodeGpu({
     mayHaveGpu: mayHaveGpu(),
-    install: installWebGpu,
+    install: () => installWebGpu().then(endOnlyOnRequest),
     dawnOptions: listDawnOptions(),
   })
 

@@ -1,5 +1,6 @@
 import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import type { SimulationThread } from '../../cluster/index.ts'
+import { prepareToEnd } from './end-thread.ts'
 
 const entryPoint = new URL('../../../scripts/threads/simulation-thread.mjs', import.meta.url)
 
@@ -11,6 +12,7 @@ export function startSimulationThread(onError: (error: Error) => void): Simulati
     workerData: port2,
     transferList: [port2 as unknown as NodePort],
   })
+  const endThread = prepareToEnd(worker)
   worker.on('error', onError)
   worker.on('exit', (code) =>
     onError(new Error(`a thread of the simulation ended by itself, with code ${code}`)),
@@ -19,7 +21,7 @@ export function startSimulationThread(onError: (error: Error) => void): Simulati
     port: port1,
     async end() {
       port1.close()
-      await worker.terminate()
+      await endThread()
     },
   }
 }

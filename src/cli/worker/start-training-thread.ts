@@ -1,5 +1,6 @@
 import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import type { RunConfig } from '../../engine/index.ts'
+import { prepareToEnd } from '../threads/end-thread.ts'
 
 const entryPoint = new URL('../../../scripts/threads/training-thread.mjs', import.meta.url)
 
@@ -33,12 +34,16 @@ export function startTrainingThread(
     transferList: workerData.workers.map(({ port }) => port as unknown as NodePort),
     execArgv: [],
   })
+  const endThread = prepareToEnd(thread)
   thread.on('error', onError)
   thread.on('exit', (code) =>
     onError(new Error(`a training thread stopped unexpectedly (exit code ${code})`)),
   )
   return {
-    end: () => void thread.removeAllListeners('exit').terminate(),
+    end() {
+      thread.removeAllListeners('exit')
+      void endThread()
+    },
     setKeepsProcessAlive: (keepsAlive) => (keepsAlive ? thread.ref() : thread.unref()),
   }
 }

@@ -28,6 +28,8 @@ export async function watchDriver(
     shaders: 0,
     readBacks: 0,
     readBytes: 0,
+    dispatches: 0,
+    uploadedBytes: 0,
     hangs: false,
   }
   const gpu = (await findGpu()) as GPU
@@ -60,6 +62,26 @@ export async function watchDriver(
         return createComputePipelineAsync.call(device, descriptor)
       observations.hangs = true
       return new Promise(() => {})
+    }
+    const { queue, createCommandEncoder } = device
+    const writeBuffer = queue.writeBuffer.bind(queue)
+    queue.writeBuffer = (buffer, offset, data, start = 0, size = undefined) => {
+      observations.uploadedBytes += size ?? data.byteLength
+      return writeBuffer(buffer, offset, data, start, size)
+    }
+    device.createCommandEncoder = () => {
+      const encoder = createCommandEncoder.call(device)
+      const beginComputePass = encoder.beginComputePass.bind(encoder)
+      encoder.beginComputePass = (descriptor) => {
+        const pass = beginComputePass(descriptor)
+        const dispatchWorkgroups = pass.dispatchWorkgroups.bind(pass)
+        pass.dispatchWorkgroups = (...grid) => {
+          observations.dispatches++
+          return dispatchWorkgroups(...grid)
+        }
+        return pass
+      }
+      return encoder
     }
     device.createBuffer = (descriptor) => {
       const buffer = createBuffer.call(device, descriptor)

@@ -4,7 +4,17 @@
  * models and the bytes of rounds through the host.
  */
 
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  it,
+  onTestFinished,
+  vi,
+} from 'vitest'
 import { Gpu } from '../../engine/backends/wgsl/backend.ts'
 import { relativeError } from '../../engine/base/sums.ts'
 import {
@@ -14,17 +24,21 @@ import {
   initialParameters,
   type MetricEvent,
   openBackend,
+  parseChoices,
+  type RunConfig,
   type RunConfigInput,
   randomStream,
+  resolveConfig,
   sleep,
 } from '../../engine/index.ts'
 import { calibrate } from '../../engine/trainer/calibration.ts'
+import { RecoverableDevice } from '../../engine/trainer/recoverable-device.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { createSimulation } from '../simulation/simulation.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
-import type { Training } from '../worker/types.ts'
-import { watchDriver } from './driver.fixture.ts'
+import type { RunWorkerOptions, Training } from '../worker/types.ts'
+import { type Faults, watchDriver } from './driver.fixture.ts'
 import {
   batchNormSettings,
   createSmallRunConfig,
@@ -40,7 +54,8 @@ const STEPS = 4
 /** Five sketches of each of six workers. */
 const SKETCH_BYTES = 6 * 5 * 128 * 4
 // All tests share a device, so that each shader is compiled once.
-const driver = await watchDriver({}, afterAll)
+const faults: Faults = {}
+const driver = await watchDriver(faults, afterAll)
 const backends = {
   wgsl: await openBackend(await chooseBackend('wgsl')),
   simd: await openBackend(await chooseBackend('simd')),
@@ -103,6 +118,8 @@ async function perStep(create: (onPaused: () => void) => Promise<Training[]>) {
   return {
     readBacks: (after.readBacks - before.readBacks) / STEPS,
     bytes,
+    dispatches: (after.dispatches - before.dispatches) / STEPS,
+    uploadedBytes: (after.uploadedBytes - before.uploadedBytes) / STEPS,
     models: (bytes - SKETCH_BYTES) / 4 / workers[0].facts.parameters,
   }
 }
@@ -119,12 +136,15 @@ describe('six simulated workers', () => {
     ])
 
   it.each(Object.keys(dense))(
-    'read back only their losses and sketches, together: %s',
+    'read back only their losses, norms and sketches, together: %s',
     async (name) => {
       const { readBacks, bytes } = await simulated(dense[name])
       expect(readBacks).toBeLessThanOrEqual(1)
-      // Loss, prediction and probability of two examples each.
-      expect(bytes).toBeLessThanOrEqual(6 * 2 * 3 * 4 + (dense[name].privacy ? 0 : SKETCH_BYTES))
+      // Loss, prediction and probability of two examples each, and for the guard the norms of up
+      // to three vectors.
+      expect(bytes).toBeLessThanOrEqual(
+        6 * (2 * 3 + 3) * 4 + (dense[name].privacy ? 0 : SKETCH_BYTES),
+      )
     },
   )
 
@@ -138,36 +158,121 @@ describe('six simulated workers', () => {
   )
 })
 
-it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])(
-  'a tab reads back once in a round: %s',
-  async (name) => {
-    const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
-    const members = ['wgsl', 'simd'] as const
-    const network = createMemoryNetwork(members)
-    const common = {
-      run: 'counted',
-      config,
-      roster: { number: 1, members: [...members] },
-      load: createDatasetLoader(),
-      onEvent() {},
-      renewRoster() {},
+/** Creates workers that send real frames. Only the first has the GPU. */
+function createMixedRoom(
+  config: RunConfig,
+  options: Partial<RunWorkerOptions>,
+  gpu = backends.wgsl,
+) {
+  const members = Array.from({ length: config.workers }, (_, rank) => `tab ${rank}`)
+  const network = createMemoryNetwork(members)
+  return Promise.all(
+    members.map((self, rank) =>
+      createRunWorker({
+        ...{ run: 'counted', config, self, roster: { number: 1, members } },
+        load: createDatasetLoader(),
+        transport: network.transport(self),
+        backend: rank === 0 ? gpu : backends.simd,
+        onEvent() {},
+        renewRoster() {},
+        ...options,
+      }),
+    ),
+  )
+}
+
+const countInTab = (config: RunConfig, gpu?: Backend) =>
+  perStep((onPaused) => createMixedRoom(config, { onPaused }, gpu))
+
+it.each([
+  ...Object.keys(dense),
+  'GMC with top-k',
+  'GMC+ with sampled top-k',
+  'GT-Muon with 4 bits',
+])('a tab reads back once in a round: %s', async (name) => {
+  const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
+  expect((await countInTab(config)).readBacks).toBe(1)
+})
+
+describe('a step of the CIFAR-10 run', () => {
+  // Counts do not depend on what shaders compute, and a software adapter would need minutes for
+  // ResNet20. So this device has empty shaders, which no self-test would pass.
+  let gpu: Backend
+  beforeAll(async () => {
+    faults.miscompile = () => '@compute @workgroup_size(1) fn main() {}'
+    const backend = await openBackend(await chooseBackend('wgsl'))
+    gpu = {
+      ...backend,
+      runner: (...options) => ({ ...backend.runner(...options), prepare: async () => null }),
     }
-    const { readBacks } = await perStep((onPaused) =>
-      Promise.all(
-        members.map(async (self) =>
-          createRunWorker({
-            ...common,
-            self,
-            transport: network.transport(self),
-            backend: backends[self],
-            onPaused,
-          }),
-        ),
-      ),
-    )
-    expect(readBacks).toBe(1)
-  },
-)
+    return () => delete faults.miscompile
+  })
+  const BATCH_BYTES = 2 * 32 * 32 * 3
+  const getConfig = (settings: object): RunConfig => ({
+    ...resolveConfig(parseChoices({ recipe: 'cifar10-resnet20', workers: 4, ...settings })).config,
+    ...{ dataset: 'shapes10', trainImages: 400, testImages: 10, batchSize: 2, steps: STEPS + 3 },
+    ...{ evaluateEvery: 0, freezeBatchNorm: 0, calibrationImages: 4, calibrateEvaluations: false },
+  })
+
+  it.each([{}, { compressor: 'low-rank' }])('in a tab on a ring, with %j', async (settings) => {
+    // The clock stands still, so this alone makes every step copy its model.
+    const isSnapshotDue = vi
+      .spyOn(RecoverableDevice.prototype, 'isSnapshotDue')
+      .mockReturnValue(true)
+    onTestFinished(() => isSnapshotDue.mockRestore())
+    const counts = await countInTab(getConfig(settings), gpu)
+    expect(counts.readBacks).toBe(1)
+    expect(counts.dispatches).toBeLessThanOrEqual(240)
+    expect(counts.uploadedBytes - BATCH_BYTES).toBeLessThanOrEqual(450_000)
+  })
+
+  it('simulated with low rank, where all workers share one read-back and their dispatches', async () => {
+    const config = getConfig({ compressor: 'low-rank' })
+    const counts = await perStep(async (onPaused) => [
+      await createSimulation({ run: 'counted', config, backend: gpu, onPaused }),
+    ])
+    expect(counts.readBacks).toBeLessThanOrEqual(1)
+    expect(counts.dispatches).toBeLessThanOrEqual(240)
+    expect(counts.uploadedBytes / 4).toBeLessThanOrEqual(20_000)
+  })
+})
+
+it('a GPU and a CPU keep one common model with D-Muon', async () => {
+  const config = configOf({ algorithm: { id: 'd-muon' }, workers: 2, steps: 8, learningRate: 0.05 })
+  const distances: (number | null)[] = []
+  const models: Float32Array[] = []
+  const workers = await createMixedRoom(config, {
+    onEvent: (event) =>
+      void (event.type === 'evaluation' && distances.push(event.consensusDistance)),
+    onInsight: (insight) => void (insight.type === 'models' && models.push(insight.own)),
+  })
+  await Promise.all(workers.map((worker) => worker.run()))
+  expect(distances).toEqual([0, 0])
+  expect(models[0]).toEqual(models[1])
+})
+
+it('the guard finds a huge message that stayed on the GPU, and the run says so', async () => {
+  const config = configOf({ model: 'logistic', algorithm: everyStep, workers: 3, steps: 14 })
+  let runnerCount = 0
+  const backend: Backend = {
+    ...backends.wgsl,
+    runner(...options) {
+      const runner = backends.wgsl.runner(...options)
+      if (runnerCount++ > 0) return runner
+      return {
+        ...runner,
+        async gradient(parameters, batch, into) {
+          await runner.gradient(parameters, batch, into)
+          into.scale(1e9)
+        },
+      }
+    },
+  }
+  const { events } = await trainAndCollect(config, backend)
+  expect(JSON.stringify(events)).toContain('far larger than usual')
+  const honest = await trainAndCollect(config, backends.wgsl)
+  expect(JSON.stringify(honest.events)).not.toContain('far larger than usual')
+})
 
 const fedavg = { model: 'logistic', algorithm: { id: 'fedavg', localSteps: 2 } } as const
 const compared: Record<string, RunConfigInput> = {
@@ -191,6 +296,8 @@ const compared: Record<string, RunConfigInput> = {
     trainImages: 600,
     participation: 0.5,
   },
+  'GT-Muon with 4 bits': compressed['GT-Muon with 4 bits'],
+  'GMC with signs, through a server': { ...compressed['GMC with sign'], aggregation: 'server' },
   'float16, which takes the way through the host': { ...fedavg, float16: true },
 }
 

@@ -31,6 +31,9 @@ let nodeGpu: NodeGpu = { mayHaveGpu: false, install: async () => {}, dawnOptions
 let gpuFromPackage: Promise<GPU | null> | null = null
 let adapterHistory: 'not asked' | 'never found' | 'found' = 'not asked'
 
+let isClosedForGood = false
+const openDevices = new Set<GPUDevice>()
+
 /** Each thread of Node that chooses or opens a backend calls this first. */
 export function configureNodeGpu(configuration: NodeGpu): void {
   nodeGpu = configuration
@@ -45,6 +48,7 @@ export const mayHaveAdapter = (): boolean => inBrowser() || nodeGpu.mayHaveGpu
  */
 export async function findGpu(): Promise<GPU | null> {
   if (inBrowser()) return navigator.gpu ?? null
+  if (isClosedForGood) return new Promise(() => {})
   // The package is loaded only once, even if several callers ask at the same time: with two
   // instances, it frees one that is still in use.
   gpuFromPackage ??= loadPackage()
@@ -119,7 +123,10 @@ export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
   for (const feature of [SUBGROUPS_FEATURE, 'timestamp-query'] as const)
     if (adapter.features.has(feature)) requiredFeatures.push(feature)
   try {
-    return await adapter.requestDevice({ requiredFeatures, requiredLimits })
+    const device = await adapter.requestDevice({ requiredFeatures, requiredLimits })
+    openDevices.add(device)
+    void device.lost.then(() => openDevices.delete(device))
+    return device
   } catch (cause) {
     throw new LabError(
       'backend',
@@ -129,6 +136,20 @@ export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
       },
     )
   }
+}
+
+/** How long Dawn may still call back after its last device is lost. */
+const LAST_CALLBACK_MS = 50
+
+/** Resolves when Dawn is idle, so that its thread can end. Whoever asks for a GPU then waits forever. */
+export async function closeGpuForGood(): Promise<void> {
+  isClosedForGood = true
+  await gpuFromPackage
+  for (const device of [...openDevices]) {
+    device.destroy()
+    await device.lost
+  }
+  await sleep(LAST_CALLBACK_MS)
 }
 
 async function loadPackage(): Promise<GPU | null> {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { randomStream } from '../base/random.ts'
-import { countKeptEntries, ratio, selectTopK } from './select.ts'
+import { countKeptEntries, keepLargest, ratio, selectTopK } from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -18,6 +18,8 @@ const hyperparameters = z.object({
  * the official code of Deep Gradient Compression.
  */
 const MAX_OVERSHOOT = 1.3
+/** Up to this many times k entries are fetched, so that an overshoot rarely needs a second search. */
+const MAX_CANDIDATES = 4
 const MIN_SAMPLE_SIZE = 100
 
 /**
@@ -38,16 +40,20 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
       Math.max(MIN_SAMPLE_SIZE, Math.ceil(1 / ratio), Math.round(sampleShare * size)),
     )
     const thresholdRank = Math.max(1, Math.round((k / size) * sampleSize))
-    const maxCount = Math.floor(MAX_OVERSHOOT * k)
     return {
       async compress(v, step) {
         // The sample is spread evenly over the vector, and so over the layers, from a random start.
         const stride = Math.floor(size / sampleSize)
         const start = randomStream(seed, 'sample', worker, step).integer(size)
         const sample = { start, stride, count: sampleSize }
-        // `entries` is null if more than `maxCount` reach the threshold.
-        const entries = await v.findLargest({ ...sample, rank: thresholdRank, maxCount })
-        return { kind: 'sparse', size, ...(entries ?? (await selectTopK(v, k))) }
+        const found = await v.findLargest({
+          ...sample,
+          rank: thresholdRank,
+          maxCount: MAX_CANDIDATES * k,
+        })
+        if (!found) return { kind: 'sparse', size, ...(await selectTopK(v, k)) }
+        const isTooMany = found.values.length > MAX_OVERSHOOT * k
+        return { kind: 'sparse', size, ...(isTooMany ? keepLargest(found, k) : found) }
       },
     }
   },

@@ -145,6 +145,10 @@ export async function selectTopK(v: Vector, k: number): Promise<Entries> {
   const wholeVector = { start: 0, stride: 1, count: v.size }
   const candidates = await v.findLargest({ ...wholeVector, rank: k, maxCount: k + MAX_TIES })
   if (!candidates || candidates.values.length < k) return largestEntries(await v.read(), k)
+  return keepLargest(candidates, k)
+}
+
+export function keepLargest(candidates: Entries, k: number): Entries {
   if (candidates.values.length === k) return candidates
   const { indices, values } = largestEntries(candidates.values, k)
   return { indices: indices.map((candidateIndex) => candidates.indices[candidateIndex]), values }

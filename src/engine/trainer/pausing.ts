@@ -38,7 +38,7 @@ export class PauseGate {
 
     const startedMs = performance.now()
     while (this.mustPause()) {
-      const outcome = await runInterruptibly(this.parts, () => flushStepReports(this.parts))
+      const outcome = await runInterruptibly(this.parts, () => this.reportLastSteps())
       // The pause may have ended while the last losses were being read from the GPU.
       if (outcome !== 'interrupted' && this.mustPause()) await this.sleep()
     }
@@ -52,6 +52,15 @@ export class PauseGate {
     // After workers have come or gone, `settled` is false until all have agreed on the step. That
     // agreement cannot wait for the pause to end, so the worker does not pause before it.
     return hasReachedPause && !progress.isStopped && options.communicator.settled
+  }
+
+  /**
+   * Reports the pending losses and sketches (small random projections). Where results arrive late,
+   * the sketches would cost another read-back, so they are read with the next loss.
+   */
+  private reportLastSteps(): Promise<void> {
+    const { device, losses } = this.parts
+    return device.current.runner.stepsAhead > 0 ? losses.report() : flushStepReports(this.parts)
   }
 
   private sleep(): Promise<void> {

@@ -37,6 +37,7 @@ import {
 } from '../bench/tables.ts'
 import { type DeviceSpeed, listAvailableEngines, measureDevice } from '../device/device-speed.ts'
 import { formatSpeed, formatSpeedReport } from '../device/report.ts'
+import { measureRounds } from '../device/rounds.ts'
 
 interface Flags {
   seconds: number
@@ -80,9 +81,14 @@ function createDeviceSuite(): Command {
     if (!speed) throw new Error('nothing was measured')
     if (speed.models.some((model) => model.engines.some(({ problem }) => problem !== null)))
       process.exitCode = 1
-    if (json) return printJson('device', speed)
+    // On a CPU, the warm-up of these rounds alone would take minutes.
+    const rounds = engines.includes('wgsl') ? await measureRounds('wgsl', seconds) : []
+    if (json) return printJson('device', { ...speed, rounds })
+    const roundLines = rounds.map(
+      ({ title, roundMs }) => `A simulated round of ${title}: ${roundMs.toFixed(1)} ms\n`,
+    )
     process.stdout.write(
-      `${formatDeviceTable(speed)}\n\n${formatSpeedReport(speed, describeMachine())}\n`,
+      `${formatDeviceTable(speed)}\n\n${formatSpeedReport(speed, describeMachine())}\n${roundLines.join('')}`,
     )
   })
 }
