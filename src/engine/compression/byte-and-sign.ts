@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { getCodesOffset } from '../base/codes.ts'
+import { countHeaderWords, getCodesOffset } from '../base/codes.ts'
 import type { Formula } from '../base/formula.ts'
 import { createDeviceMessage, readCodes } from './device-message.ts'
 import type { CompressorDefinition } from './types.ts'
@@ -24,8 +24,9 @@ export const byte: CompressorDefinition<typeof hyperparameters.shape> = {
         scalars: 1 + size / 4,
         addTo: (target, factor) => space.device.add(target, 1, { factor, source: codes, bits: 8 }),
         async read() {
-          const [[largest], coded] = await Promise.all([scale.read(), readCodes(codes, size, 8)])
-          const bytes = new Int8Array(coded.codes.subarray(getCodesOffset(size, 8)))
+          const withoutHeaders = codes.part(countHeaderWords(size, 8), Math.ceil(size / 4))
+          const [[largest], words] = await Promise.all([scale.read(), withoutHeaders.read()])
+          const bytes = new Int8Array(words.buffer, 0, size)
           return { kind: 'byte', size, scale: largest, codes: bytes }
         },
       })

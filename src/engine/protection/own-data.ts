@@ -18,5 +18,5 @@ export const hasDpOnOwnData = (config: DataProtection): boolean =>
  * examples (public-size.ts). A run that an earlier release has begun keeps its split, or it would
  * be tested on what it has learned.
  */
-export const usesPublicSize = (config: DataProtection & { earlierTrainer?: true }): boolean =>
-  hasDpOnOwnData(config) && !config.earlierTrainer
+export const usesPublicSize = (config: DataProtection & { earlierTrainer?: unknown }): boolean =>
+  hasDpOnOwnData(config) && config.earlierTrainer !== true

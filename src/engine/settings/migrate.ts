@@ -40,6 +40,12 @@ import type { SettingsFile } from './types.ts'
 
 export const CONFIG_VERSION = 11
 
+/**
+ * Stored with a run's configuration from trainer 10 on. Raise it when the same settings give other
+ * bits, and say in `findEarlierTrainer` which runs that concerns.
+ */
+export const TRAINER_VERSION = 10
+
 export const isConfigVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
 
@@ -112,9 +118,7 @@ export function readPastConfig(input: unknown): RunConfig {
   )
   if (unknownPath !== undefined)
     throw new ConfigError([{ field: truncateText(unknownPath), message: 'unknown field' }])
-  const hasEarlierTrainer = stored
-    ? differsFromTodaysTrainer(merged.config, stored)
-    : isObject(input) && input.earlierTrainer === true
+  const earlierTrainer = findEarlierTrainer(merged.config, isObject(input) ? input : {}, stored)
   // Up to version 6, DP noise followed from the seed on the user's data too. A new run that reuses
   // these settings does not inherit that.
   const hadPublicNoise =
@@ -126,7 +130,7 @@ export function readPastConfig(input: unknown): RunConfig {
     ...addDerivedSettings(merged.config),
     ...(hadPublicNoise && { repeatableNoise: true }),
     ...(hasTinyAlpha && { alpha }),
-    ...(hasEarlierTrainer && { earlierTrainer: true }),
+    ...(earlierTrainer && { earlierTrainer }),
   }
 }
 
@@ -253,6 +257,32 @@ function completeAsStored(stored: RenamedSettings): SettingValues {
     ...getFormerNoise(run, version),
     ...values,
   }
+}
+
+/** @param stored only for settings of an earlier version */
+function findEarlierTrainer(
+  run: RunConfig,
+  { earlierTrainer, trainer, version }: Record<string, unknown>,
+  stored?: RenamedSettings,
+): RunConfig['earlierTrainer'] {
+  if (stored ? differsFromTodaysTrainer(run, stored) : earlierTrainer === true) return true
+  const isBeforeTrainer10 = version !== undefined && trainer === undefined
+  if (earlierTrainer === 'rounding' || (isBeforeTrainer10 && dependsOnRoundingOfTrainer9(run)))
+    return 'rounding'
+}
+
+/** Up to trainer 9, these parts computed in float64, or in another order. */
+function dependsOnRoundingOfTrainer9(run: RunConfig): boolean {
+  const { partners, weighsByImages } = findAlgorithm(run.algorithm) ?? {}
+  return (
+    (partners === 'neighbors' && run.workers > 1) ||
+    ['muon', 'muon-sgd'].includes(getEffectiveOptimizer(run).id) ||
+    ['fedadam', 'fedyogi', 'fedadagrad'].includes(run.algorithm.id) ||
+    [run.compressor.id, run.resetCompressor.id].includes('sign') ||
+    (Boolean(weighsByImages) && run.algorithm.weighted !== false && !usesClientSampling(run)) ||
+    run.clipNorm > 0 ||
+    Boolean(findDifferentialPrivacy(run))
+  )
 }
 
 /** Whether a stored run was trained in a way whose results today's trainer may not repeat bitwise. */

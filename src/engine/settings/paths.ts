@@ -84,8 +84,8 @@ export function parseChoices(input: unknown): SettingValues {
     throw new ConfigError([createConfigIssue('configuration', input, 'allowed: an object')])
   const entryByPath = new Map<string, { name: string; value: unknown }>()
   const addEntry = (name: string, value: unknown) => {
-    // `earlierTrainer` is a fact about a past run, which no new run inherits.
-    if (value === undefined || name === 'earlierTrainer') return
+    // These two are facts about a past run, which no new run inherits.
+    if (value === undefined || name === 'trainer' || name === 'earlierTrainer') return
     const path = toSettingPath(name)
     const earlierEntry = entryByPath.get(path)
     if (earlierEntry) {

@@ -42,8 +42,9 @@ export function resolveConfig(input: unknown, options?: ResolveOptions): Resolve
  */
 export function parseRunConfig(input: unknown): RunConfig {
   const { config } = resolveConfig(input, { frontEnd: 'internal' })
-  return isObject(input) && input.earlierTrainer === true
-    ? { ...config, earlierTrainer: true }
+  const earlierTrainer = isObject(input) && input.earlierTrainer
+  return earlierTrainer === true || earlierTrainer === 'rounding'
+    ? { ...config, earlierTrainer }
     : config
 }
 

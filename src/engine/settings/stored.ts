@@ -4,15 +4,16 @@ import { parseBatchSizeList } from './batch-sizes.ts'
 import { findDefaultValue } from './constraints/field-lookup.ts'
 import { usesClientSampling } from './fields/clients.ts'
 import type { RunConfig } from './fields/index.ts'
-import { CONFIG_VERSION, migrateSettings } from './migrate.ts'
+import { CONFIG_VERSION, migrateSettings, TRAINER_VERSION } from './migrate.ts'
 import { filterValues, parseChoices, type SettingValues } from './paths.ts'
 import { resolveConfig } from './resolve.ts'
 import type { ResolvedSettings, ResolveOptions, SettingsFile } from './types.ts'
 
-export type StoredConfig = RunConfig & { version: number }
+export type StoredConfig = RunConfig & { version: number; trainer: number }
 
 export const toStoredConfig = (config: RunConfig): StoredConfig => ({
   version: CONFIG_VERSION,
+  trainer: TRAINER_VERSION,
   ...config,
 })
 

@@ -53,9 +53,10 @@ export const runConfigSchema = z.strictObject(
 export type RunConfig = Required<z.output<typeof runConfigSchema>> & {
   /**
    * Set on a stored run that the trainer of an earlier release began, if today's may compute other
-   * bits. It is no setting: a run that is continued keeps it, and a new one never has it.
+   * bits. It is no setting: a run that is continued keeps it, and a new one never has it. With
+   * `rounding`, that trainer only rounded differently, and prepared the same data.
    */
-  earlierTrainer?: true
+  earlierTrainer?: true | 'rounding'
 }
 export type RunConfigInput = z.input<typeof runConfigSchema>
 

@@ -39,7 +39,7 @@ export function migrateRunKeys<Run extends Pick<RunRecord, 'key' | 'earlierTrain
     if (!plannedRun) return run
     const { key, config, switches } = plannedRun
     const { earlierTrainer } = readPastConfig({ ...config, ...switches, version: 10 })
-    return { ...run, key, ...(earlierTrainer && { earlierTrainer }) }
+    return { ...run, key, ...(earlierTrainer && { earlierTrainer: true }) }
   })
 }
 

@@ -124,7 +124,7 @@ function checkIdentity(
   // The fingerprint covers the scaled pixels. Runs with this split scaled them in another way, so
   // only their number can be compared. The run's summary warns of the earlier trainer.
   const hadOtherScaling =
-    config.earlierTrainer && config.dataset === 'own' && config.testSplit === 'ungrouped'
+    config.earlierTrainer === true && config.dataset === 'own' && config.testSplit === 'ungrouped'
   if (hadOtherScaling && expectedIdentity.count === identity.count) return identity
   const examplesNoun = getDataNouns(config.dataset).examples
   // The whole room reads this message, and differential privacy hides the exact count.

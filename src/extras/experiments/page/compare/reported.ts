@@ -28,7 +28,7 @@ const runSchema = runRecordSchema
   .omit({ purpose: true, settings: true, message: true, machine: true, effectiveClasses: true })
   .extend({ curve: runRecordSchema.shape.curve.max(POINT_COUNTS[0]) })
 const reportSchema = z.object({
-  version: z.literal([1, 2]),
+  version: z.literal([1, 2, 3]),
   runs: z.array(runSchema).max(MAX_COMPARED_RUNS),
 })
 
@@ -65,7 +65,7 @@ export function buildResultsLink(
     buildComparisonLink({
       text,
       reported: encodeLinkCode({
-        version: 2,
+        version: 3,
         runs: records.map((run) => compactRecord(run, maxPoints)),
       }),
     }),
@@ -89,7 +89,12 @@ export function parseReportedResults(code: string, plan: SweepPlan): Records {
       `${quoteValue(error.issues[0].input)} for ${error.issues[0].path.join('.')}`,
     )
   const plannedRunsByKey = indexPlannedRuns(plan)
-  const runs = data.version === 1 ? migrateReportedRuns(data.runs, plan) : data.runs
+  const keyedRuns = data.version === 1 ? migrateReportedRuns(data.runs, plan) : data.runs
+  // Up to version 2, the runs are those of a trainer that rounded differently.
+  const runs =
+    data.version > 2
+      ? keyedRuns
+      : keyedRuns.map((run) => ({ ...run, earlierTrainer: true as const }))
   return new Map(
     runs.map((run) => {
       const plannedRun = plannedRunsByKey.get(run.key)
