@@ -392,6 +392,11 @@ const trial = {
   compress: (values: number[]) => values,
 }
 
+it('the trial of the guide’s GT-Muon rule approaches the common minimum', async () => {
+  const states = await trialOf('v = mix(v + g - g_before)\nx = mix(x)\nx = x - eta muon(v)', 200)
+  for (const [x] of states[199].x) expect(x).toBeCloseTo(1 / 3.5, 1)
+})
+
 /**
  * What a rule says, line by line, without any thought of vectors that could be saved: one number
  * for each worker.

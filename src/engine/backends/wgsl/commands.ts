@@ -91,6 +91,8 @@ export class Commands {
   bufferCount = 0
   private encoder: GPUCommandEncoder | null = null
   private pass: GPUComputePassEncoder | null = null
+  /** The pipeline that is set in that pass. */
+  private pipeline: GPUComputePipeline | null = null
   readonly uploads: GPUBuffer
   private readonly hostUploads = new Uint8Array(UPLOAD_BUFFER_BYTES)
   private uploadedBytes = 0
@@ -170,7 +172,8 @@ export class Commands {
   ): void {
     if (!this.pass) this.passes++
     this.pass ??= this.getEncoder().beginComputePass()
-    this.pass.setPipeline(pipeline)
+    if (pipeline !== this.pipeline) this.pass.setPipeline(pipeline)
+    this.pipeline = pipeline
     // Chromium rejects an undefined third argument after this line has run some ten thousand times.
     if (dynamicOffsets) this.pass.setBindGroup(0, group, dynamicOffsets)
     else this.pass.setBindGroup(0, group)
@@ -378,6 +381,7 @@ export class Commands {
   private endPass(): void {
     this.pass?.end()
     this.pass = null
+    this.pipeline = null
   }
 
   private getEncoder(): GPUCommandEncoder {

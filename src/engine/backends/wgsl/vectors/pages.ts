@@ -22,7 +22,9 @@ export interface Page {
 export interface Block {
   readonly page: Page
   readonly start: number
+  /** Beyond `start + size`, up to the next cache line. */
   readonly end: number
+  readonly size: number
   /** False until an operation names it. Until then, it can be written out of turn. */
   isUsed: boolean
 }
@@ -45,7 +47,7 @@ export class Pages {
     const page = [...this.pages].find(({ gaps }) => gaps.some(fits)) ?? this.addPage(words)
     const index = page.gaps.findIndex(fits)
     const gap = page.gaps[index]
-    const block = { page, start: gap.start, end: gap.start + words, isUsed: false }
+    const block = { page, start: gap.start, end: gap.start + words, size, isUsed: false }
     gap.start = block.end
     if (gap.start === gap.end) page.gaps.splice(index, 1)
     page.blockCount++

@@ -19,6 +19,7 @@ export const MAX_DISPATCH_FLOPS = 4e9
 const MAX_ROWS = 65_535
 /** The uniform block has the offset of the table and the length of a row, padded to 16 bytes. */
 const UNIFORM_WORDS = 4
+const MAX_TABLE_WORDS = MAX_UPLOAD_BYTES / 4 - UNIFORM_WORDS
 
 /** One operation. It writes its first span, and may read all. */
 export interface Task {
@@ -39,8 +40,7 @@ interface Dispatch {
 }
 
 interface Level {
-  /** By shader and pages. */
-  dispatches: Map<string, Dispatch[]>
+  dispatches: Dispatch[]
   reads: (() => void)[]
 }
 
@@ -66,18 +66,12 @@ export class Schedule {
     const { shader, spans, row, flops = 0 } = task
     const { dispatches } = this.findLevel(spans, spans[0])
     const pages = listPages(spans)
-    const key = `${shader.id} ${pages.map(({ id }) => id)}`
-    const candidates = dispatches.get(key) ?? []
-    dispatches.set(key, candidates)
     const rowWords = row.length + spans.length
-    const hasRoom = (dispatch: Dispatch) =>
-      dispatch.tasks.length < MAX_ROWS &&
-      dispatch.flops + flops <= MAX_DISPATCH_FLOPS &&
-      4 * (dispatch.tasks.length + 1) * Math.max(dispatch.rowWords, rowWords) <
-        MAX_UPLOAD_BYTES - 4 * UNIFORM_WORDS
-    if (!candidates.some(hasRoom))
-      candidates.push({ shader, pages, tasks: [], rowWords: 0, flops: 0 })
-    const dispatch = candidates.find(hasRoom) ?? candidates[candidates.length - 1]
+    let dispatch = dispatches.findLast((other) => other.shader === shader)
+    if (!dispatch || !canJoin(dispatch, pages, rowWords, flops)) {
+      dispatch = { shader, pages, tasks: [], rowWords: 0, flops: 0 }
+      dispatches.push(dispatch)
+    }
     dispatch.tasks.push(task)
     dispatch.rowWords = Math.max(dispatch.rowWords, rowWords)
     dispatch.flops += flops
@@ -94,8 +88,7 @@ export class Schedule {
     this.levels = []
     this.accessesByBlock.clear()
     for (const { dispatches, reads } of levels) {
-      for (const candidates of dispatches.values())
-        for (const dispatch of candidates) this.recordDispatch(dispatch)
+      for (const dispatch of dispatches) this.recordDispatch(dispatch)
       for (const record of reads) record()
     }
   }
@@ -111,15 +104,14 @@ export class Schedule {
     for (const span of spans) {
       const { storage, offset: start, size } = span
       const access = { start, end: start + size, level, writes: span === written }
-      let accesses = this.accessesByBlock.get(storage) ?? []
-      // Whatever depends on an access within a written range depends on this write too.
-      if (access.writes)
-        accesses = accesses.filter((earlier) => earlier.start < start || earlier.end > access.end)
-      accesses.push(access)
-      this.accessesByBlock.set(storage, accesses)
+      // Whatever depends on an earlier access also depends on a write of the whole block.
+      const accesses =
+        access.writes && size === storage.size ? undefined : this.accessesByBlock.get(storage)
+      if (accesses) accesses.push(access)
+      else this.accessesByBlock.set(storage, [access])
       storage.isUsed = true
     }
-    this.levels[level] ??= { dispatches: new Map(), reads: [] }
+    this.levels[level] ??= { dispatches: [], reads: [] }
     return this.levels[level]
   }
 
@@ -164,6 +156,12 @@ export class Schedule {
     return group
   }
 }
+
+const canJoin = (dispatch: Dispatch, pages: readonly Page[], rowWords: number, flops: number) =>
+  pages.every((page) => dispatch.pages.includes(page)) &&
+  dispatch.tasks.length < MAX_ROWS &&
+  dispatch.flops + flops <= MAX_DISPATCH_FLOPS &&
+  (dispatch.tasks.length + 1) * Math.max(dispatch.rowWords, rowWords) <= MAX_TABLE_WORDS
 
 export function listPages(spans: readonly GpuSpan[]): Page[] {
   const pages: Page[] = []
