@@ -3,7 +3,7 @@
  * only the folders before it.
  */
 const tests = '[.](test|fixture)[.]tsx?$'
-const codes = '^src/engine/base/(codes|low-rank|factors)[.]ts$'
+const formats = '^src/engine/base/(codes|low-rank|message)[.]ts$'
 
 const floors = ['engine', 'p2p', 'cluster', 'library', '(app|cli)']
 const engine = [
@@ -105,12 +105,11 @@ module.exports = {
       { path: '^src/engine/', pathNot: tests },
       { path: '^src/engine/index[.]ts$' },
     ),
-    // Only the formats of quantized and low-rank values belong to both, because kernels write what
-    // the wire carries.
+    // Only the formats of messages belong to both, because kernels write what the wire carries.
     forbid(
       'p2p-takes-only-types-of-engine',
       { path: '^src/p2p/', pathNot: tests },
-      { path: '^src/engine/', pathNot: codes, dependencyTypesNot: ['type-only'] },
+      { path: '^src/engine/', pathNot: formats, dependencyTypesNot: ['type-only'] },
     ),
     forbid(
       'app-and-cli-apart',
@@ -122,7 +121,7 @@ module.exports = {
       { path: '^src/([^/]+)/', pathNot: [tests, '^src/library/api/'] },
       {
         path: '^src/(engine|p2p|cluster|library)/',
-        pathNot: ['^src/$1/', '^src/[^/]+/index[.]ts$', '^src/library/api/', '[.]d[.]ts$', codes],
+        pathNot: ['^src/$1/', '^src/[^/]+/index[.]ts$', '^src/library/api/', '[.]d[.]ts$', formats],
       },
     ),
     forbid('product-without-scripts', { path: '^src/', pathNot: tests }, { path: '^scripts/' }),

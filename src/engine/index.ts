@@ -97,7 +97,7 @@ export {
 } from './base/random.ts'
 export { inBrowser } from './base/runtime.ts'
 export { computeMean, computeMedian, computeProduct, sum } from './base/sums.ts'
-export { type Vector, VectorSpace } from './base/vector.ts'
+export type { Vector } from './base/vector.ts'
 export { sleep, yieldToMessages } from './base/yield.ts'
 export { viewAsMessage } from './compression/device-message.ts'
 export { averageVectors, replaceVectors } from './trainer/vector-rounds.ts'

@@ -62,7 +62,11 @@ const unnormalized = (inTraining: boolean) =>
     '* inverse * scale',
     '* scale',
   )
-const halfSteps = changing((_, label) => label === 'add', 'g.a * w[i]', '0.5 * g.a * w[i]')
+const halfSteps = changing(
+  (_, label) => label === 'add',
+  'factor * value(',
+  '0.5 * factor * value(',
+)
 
 describe('auto', () => {
   it.each<[string, Faults, RunConfig, RegExp]>([
@@ -88,13 +92,17 @@ describe('auto', () => {
     ['takes half steps', halfSteps, linear, /on the CPU, .* add is off by/],
     [
       'refuses a vector kernel',
-      changing((_, label) => label === 'reaching', /$/g, ' refused'),
+      changing((_, label) => label === 'encode', /$/g, ' refused'),
       linear,
-      /on the CPU, .* "reaching" does not compile/,
+      /on the CPU, .* "encode" does not compile/,
     ],
     [
-      'refuses workgroup memory',
-      changing((code) => code.includes('var<workgroup>'), /$/g, ' refused'),
+      'refuses the kernels of a model that have workgroup memory',
+      changing(
+        (code) => code.includes('var<workgroup>') && !code.includes('tableRows'),
+        /$/g,
+        ' refused',
+      ),
       linear,
       /plain kernels .* does not compile/,
     ],

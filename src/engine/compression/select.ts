@@ -118,7 +118,7 @@ function selectLargest(values: Float32Array, k: number): Uint32Array {
 }
 
 /** Returns the k entries of largest magnitude. */
-export function largestEntries(values: Float32Array, k: number): Entries {
+function largestEntries(values: Float32Array, k: number): Entries {
   const indices = largestMagnitudes(values, k)
   return { indices, values: gatherValues(values, indices) }
 }

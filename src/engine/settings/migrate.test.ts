@@ -3,7 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { algorithms } from '../algorithms/index.ts'
 import { hasPublicNoise } from '../trainer/privacy-budget.ts'
 import { ConfigError } from './errors.ts'
-import { CONFIG_VERSION, migrateProvenance, migrateSettings, readPastConfig } from './migrate.ts'
+import {
+  CONFIG_VERSION,
+  migrateProvenance,
+  migrateSettings,
+  readPastConfig,
+  TRAINER_VERSION,
+} from './migrate.ts'
 import { findRenamedValue, renamedSettings } from './old-names.ts'
 import { parseChoices, toSettingPath } from './paths.ts'
 import { parseRunConfig, resolveConfig } from './resolve.ts'
@@ -142,10 +148,10 @@ describe.each([
   ['41407ff', false, {}],
   [
     '071fe518',
-    false,
+    'rounding',
     { attack: 'label-flip', byzantineBound: 'fixed-share', dirichletGroups: 'tens' },
   ],
-  ['eb034445', false, { byzantineBound: 'attackers', cropPadding: 2, identityInit: true }],
+  ['eb034445', 'rounding', { byzantineBound: 'attackers', cropPadding: 2, identityInit: true }],
   [
     '18ae91ca',
     true,
@@ -153,9 +159,9 @@ describe.each([
   ],
   ['6b46044b', true, { testTimeAugmentation: 2, testSplit: 'pooled', imageStatistics: 'cifar10' }],
   ['fc830fe0', true, { quickEvaluations: false, batchSizes: 'equal' }],
-  ['2aa3baf6', false, { workers: 11, dirichletGroups: 'tens', splitLocalTests: false }],
-  ['35907820', false, { workers: 11, dirichletGroups: 'balanced', interimTestImages: 0 }],
-  ['9f6a32c0', false, { maxStaleness: 2 }],
+  ['2aa3baf6', 'rounding', { workers: 11, dirichletGroups: 'tens', splitLocalTests: false }],
+  ['35907820', 'rounding', { workers: 11, dirichletGroups: 'balanced', interimTestImages: 0 }],
+  ['9f6a32c0', 'rounding', { maxStaleness: 2 }],
 ])('the config.json of commit %s', (commit, hasEarlierTrainer, expected) => {
   const stored = read(`${commit}/config.json`)
   const { earlierTrainer = false, ...config } = readPastConfig(stored)
@@ -189,13 +195,17 @@ it('knows which runs an earlier trainer or draw has computed differently', () =>
   const tinyShards = { algorithm: 'fedavg', clients: 1_000, sizeAlpha: 1 }
   for (const settings of [candidates, tinyShards])
     expect([differs(4, settings), differs(5, settings)]).toEqual([true, false])
-  expect([6, 7].map((version) => differs(version, { algorithm: 'gt-muon' }))).toEqual([true, false])
+  expect([6, 7].map((version) => differs(version, { algorithm: 'gt-muon' }))).toEqual([
+    true,
+    'rounding',
+  ])
   const frozen = { model: 'resnet20-bn', freezeBatchNorm: 0.5 }
   expect([7, 8].map((trainerVersion) => differs(10, { ...frozen, trainerVersion }))).toEqual([
     true,
-    false,
+    'rounding',
   ])
-  expect(differs(1, {})).toBe(false)
+  expect(differs(1, { algorithm: 'dmsgd' })).toBe(false)
+  expect([differs(11, {}), differs(11, { trainer: TRAINER_VERSION })]).toEqual(['rounding', false])
 })
 
 describe('a link or partial file', () => {
@@ -290,7 +300,7 @@ it('a model’s provenance keeps the rules of its split', () => {
 
 it('stores a configuration as version 11, and refuses a newer version', () => {
   const config = parseRunConfig({ seed: 7 })
-  expect(toStoredConfig(config)).toEqual({ version: 11, ...config })
+  expect(toStoredConfig(config)).toEqual({ version: 11, trainer: 10, ...config })
   for (const stored of [toStoredConfig(config), config])
     expect(resolveStored(stored).config).toEqual(config)
   for (const version of [CONFIG_VERSION + 1, -1, 'one', '', null]) {

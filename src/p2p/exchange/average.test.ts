@@ -222,10 +222,12 @@ describe('messages', () => {
   )('%s by %s: the same for 1 to 9 workers', { tags: 'long' }, async (kind, aggregation) => {
     for (const size of SIZES) {
       const messages = messagesFor(kind, size)
-      const expected = mean(messages, LENGTH)
+      const expected = addUpHere(mean(messages, LENGTH))
       const { exchanges } = createSwarm(size, { aggregation })
       const means = await Promise.all(
-        exchanges.map((exchange, i) => exchange.averageMessage('gradient', messages[i])),
+        exchanges.map((exchange, i) =>
+          exchange.averageMessage('gradient', messages[i]).then(addUpHere),
+        ),
       )
       for (const got of means)
         expect(toComparableBits(got)).toEqual(

@@ -144,7 +144,10 @@ async function averageByServer(
   // Without a usable answer, the worker continues with its own arrays.
   const areCompressed = form === 'message'
   const answer = guard.admit(partsByRank, arrays, areCompressed).get(0) ?? arrays
-  return answer.map(({ message }) => message)
+  // Simulated workers receive the same arrays.
+  return answer.map(({ message }) =>
+    message.kind === 'device' ? message : structuredClone(message),
+  )
 }
 
 /**

@@ -12,7 +12,8 @@
  * differs from chunk to chunk.
  */
 
-import { decodeMessage, type Message, type MessageSum } from '../../engine/index.ts'
+import { decodeMessage } from '../../engine/base/message.ts'
+import type { Message, MessageSum } from '../../engine/index.ts'
 
 /**
  * Returns sum_j weights[j] messages[j] / divisor. The result is sparse, with the union of the

@@ -8,16 +8,16 @@
  * goes, it rejects every round until `settle` has been called. A rejected round changes no array.
  */
 
-import {
-  type Communicator,
-  type FixedPointArray,
-  type Message,
-  type RoundArray,
-  type RoundMessage,
-  readMessage,
-  type SentBytes,
-  type VectorKind,
-  type WireMessage,
+import { readMessage } from '../../engine/base/message.ts'
+import type {
+  Communicator,
+  FixedPointArray,
+  Message,
+  RoundArray,
+  RoundMessage,
+  SentBytes,
+  VectorKind,
+  WireMessage,
 } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'

@@ -3,7 +3,7 @@
  * *frame* is the message to one neighbor, and the *guard* refuses frames with implausible values.
  */
 
-import { type Message, sum } from '../../engine/index.ts'
+import type { Message } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { addUpHere, combine } from './combine.ts'
 import { ExchangeError } from './exchange-errors.ts'
@@ -67,6 +67,7 @@ export function findNeighborhood(
  */
 export function roundWeights(row: readonly number[], rank: number): number[] {
   const roundWeight = (weight: number) => Math.round(weight * 2 ** 24) / 2 ** 24
+  const sum = (weights: readonly number[]) => weights.reduce((total, weight) => total + weight, 0)
   const rounded = row.map(roundWeight)
   rounded[rank] += roundWeight(sum(row)) - sum(rounded)
   return rounded

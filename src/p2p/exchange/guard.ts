@@ -6,7 +6,8 @@
 
 import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
 import { listExpansions } from '../../engine/base/low-rank.ts'
-import { decodeMessage, logIgnored, type Message, type VectorKind } from '../../engine/index.ts'
+import { decodeMessage } from '../../engine/base/message.ts'
+import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { listDeviceMessages } from './device-links.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'
@@ -144,8 +145,9 @@ export class Guard {
         for (const [k, message] of deviceMessages.entries()) squaredNormCache.set(message, norms[k])
         if (findRefusals().size > 0) this.onMissedRefusal()
       }
-      // If the device is lost, reading the loss fails too, which starts the recovery.
-      checkLater().catch(logIgnored('backend', 'reading the norms of messages'))
+      checkLater().catch(() => {
+        // The device is lost. Reading the loss fails too, which starts the recovery.
+      })
       return new Map()
     }
     const refusals = findRefusals()

@@ -3,7 +3,8 @@
  * withstand that, as long as most workers are honest.
  */
 
-import { decodeMessage, type Message } from '../../engine/index.ts'
+import { decodeMessage } from '../../engine/base/message.ts'
+import type { Message } from '../../engine/index.ts'
 import { addUpHere, mean } from './combine.ts'
 
 /**

@@ -5,7 +5,8 @@
  */
 
 import { multiplyCodesBySign } from '../../engine/base/codes.ts'
-import { decodeMessage, type Message, type VectorKind } from '../../engine/index.ts'
+import { decodeMessage } from '../../engine/base/message.ts'
+import type { Message, VectorKind } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'

@@ -113,7 +113,7 @@ async function apply(space: VectorSpace, operations: VectorOperation[]): Promise
  * What is divided and its square's mean, as in Adam: values of very different sizes, some of them
  * zero.
  */
-export const adaptiveSteps = fc.constantFrom(1, 3, 4, 7, 130).chain((size) => {
+const adaptiveSteps = fc.constantFrom(1, 3, 4, 7, 130).chain((size) => {
   const value = fc.tuple(number, fc.constantFrom(0, 1e-6, 1, 1e3)).map(([a, scale]) => a * scale)
   return fc.record({
     size: fc.constant(size),
@@ -126,7 +126,7 @@ export const adaptiveSteps = fc.constantFrom(1, 3, 4, 7, 130).chain((size) => {
 })
 
 /** Returns a vector after steps along the mean gradient, each divided by the root mean square. */
-export async function adapt(
+async function adapt(
   space: VectorSpace,
   gradients: Float32Array[],
   epsilon: number,

@@ -4,7 +4,7 @@
  * the self-test must notice.
  */
 
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, type ModelName } from '../../models/index.ts'
 import type { Mode } from '../../models/types.ts'
@@ -15,8 +15,9 @@ import { compileForGpu } from './compiled.ts'
 import { Pipelines, type Shader } from './pipelines.ts'
 import { runSelfTest } from './self-test.ts'
 import { getTiles, type KernelVariants, largeVariants, smallVariants } from './tiles.ts'
-import { VectorKernels } from './vectors/kernels.ts'
+import { GpuDevice } from './vectors/device.ts'
 import { findVectorFault } from './vectors/self-test.ts'
+import { generateVectorShader } from './vectors/shader.ts'
 import { vectorShaders } from './vectors/shaders.ts'
 
 let gpu: Gpu
@@ -32,6 +33,10 @@ class Miscompiling extends Pipelines {
 
   override getForShader(shader: Shader) {
     return gpu.pipelines.getForShader({ ...shader, code: this.change(shader) })
+  }
+
+  override getAtOnce(shader: Shader) {
+    return gpu.pipelines.getAtOnce({ ...shader, code: this.change(shader) })
   }
 }
 
@@ -170,14 +175,23 @@ describe('the self-test', () => {
     expect(await findVectorFault(gpu.vectors)).toBeNull()
   })
 
-  it.each(Object.keys(vectorShaders))(
-    'notices if every third thread of the vector shader %s does nothing',
+  it.each([...Object.keys(vectorShaders), 'assign'])(
+    'notices if the vector shader %s leaves out every third word',
     async (victim) => {
-      const idle = ({ name, code }: Shader) =>
-        name === victim ? code.replace('if (i >= ', 'if (i % 3u == 0u || i >= ') : code
-      expect(
-        await findVectorFault(await VectorKernels.compile(gpu.commands, new Miscompiling(idle))),
-      ).toContain('is off by')
+      const victimCode = victim in vectorShaders && generateVectorShader(vectorShaders[victim]).code
+      const leaveOut = ({ name, code }: Shader) =>
+        name === victim || code === victimCode
+          ? code.replaceAll(
+              /fn (storeWord|increase)\(.*?{/g,
+              (head, name) =>
+                `${head} if (i % 3u == 0u) { return ${name === 'increase' ? '0u' : ''}; }`,
+            )
+          : code
+      const { commands } = gpu
+      const { beforeSubmit } = commands
+      onTestFinished(() => void Object.assign(commands, { beforeSubmit }))
+      const device = await GpuDevice.open(commands, new Miscompiling(leaveOut))
+      expect(await findVectorFault(device)).toContain('is off by')
     },
   )
 })

@@ -155,7 +155,7 @@ if (lane == 0u) { ${repeatLines(4, (k) => `store(out, 4u * group + ${k}u, lanes[
 })
 
 /** The words of a product in the table `products`. A matrix has an offset and two strides. */
-export const productFields = [
+const productFields = [
   ...['firstTile', 'rows', 'columns', 'depth', 'factor'],
   ...['out', 'a', 'b'].flatMap((matrix) => [`${matrix}At`, `${matrix}Row`, `${matrix}Column`]),
 ]
