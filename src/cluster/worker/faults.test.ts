@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { describe, expect, it } from 'vitest'
-import { randomStream, resolveConfig } from '../../engine/index.ts'
+import { computeMean, randomStream, resolveConfig } from '../../engine/index.ts'
 import { decodeFrame, encodeFrame } from '../../p2p/wire/frame.ts'
 import { evaluationEvent } from '../results/events.fixture.ts'
 import { listEvaluationWarnings } from '../results/warnings.ts'
@@ -108,10 +108,13 @@ describe.each(['gt-muon', 'gt-dsgd', 'gt-dsum', 'k-gt', 'momentum-tracking'])(
 )
 
 it('GT-Muon ends within 2 points with 5 % of its messages lost', async () => {
-  const config = configOf({ algorithm: 'gt-muon' })
-  expect(await accuracyOf({ ...config, dropRate: 0.05 })).toBeGreaterThanOrEqual(
-    (await accuracyOf(config)) - 2,
-  )
+  // Chance moves a single run by more than a point.
+  const lostPoints = []
+  for (const seed of [42, 43, 44]) {
+    const config = configOf({ algorithm: 'gt-muon', seed })
+    lostPoints.push((await accuracyOf(config)) - (await accuracyOf({ ...config, dropRate: 0.05 })))
+  }
+  expect(computeMean(lostPoints)).toBeLessThanOrEqual(2)
 })
 
 it('a refused message leaves neither trackers nor public copies wrong', async () => {
