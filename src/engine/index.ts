@@ -77,7 +77,6 @@ export {
   addToArray,
   countScalars,
   type DeviceMessage,
-  decodeMessage,
   listEntries,
   type Message,
   type MessageSum,
