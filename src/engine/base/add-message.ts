@@ -1,13 +1,22 @@
 /* Adds messages of every kind to a vector, with the operations of any device. */
 
 import { type CodedMessage, isCoded, toDeviceWords } from './codes.ts'
-import type { Device, Entries, Product, QuantizedBits, Span, Term } from './device.ts'
+import type { Device, Entries, Span } from './device.ts'
 import type { Formula } from './formula.ts'
-import { LEFT_BITS, listExpansions, RIGHT_BITS } from './low-rank.ts'
+import { listExpansions } from './low-rank.ts'
 import { memoizeByText } from './memoize.ts'
-import { listEntries, type Message, type MessageSum, toCodes } from './message.ts'
+import {
+  listEntries,
+  type Message,
+  type StoredFactors,
+  type StoredValues,
+  toCodes,
+} from './message.ts'
 
 const divide: Formula = (m, a, b) => m.div(a, b)
+
+/** Equal shapes get the same array of products, whose table a GPU keeps. */
+const getExpansions = memoizeByText((shapes) => listExpansions(JSON.parse(shapes)))
 
 /** Computes target = keep * target + factor * message. */
 export function addMessage(
@@ -17,104 +26,60 @@ export function addMessage(
   factor: number,
   message: Message,
 ): void {
-  const temporaries = new Temporaries(device)
-  // A sum may have the target among its terms, so it is computed before the target changes.
-  const sum = message.kind === 'sum' ? temporaries.addUp(message) : null
-  device.add(target, keep, sum ? { factor, source: sum } : undefined)
+  const temporaries: Span[] = []
+  function allocate(size: number): Span {
+    const span = { storage: device.allocate(size), offset: 0, size }
+    temporaries.push(span)
+    return span
+  }
+  function upload(dense: CodedMessage | { kind: 'dense'; size: number; values: Float32Array }) {
+    const words = isCoded(dense) ? toDeviceWords(dense) : dense.values
+    const source = allocate(words.length)
+    device.write(source, words)
+    return { size: dense.size, source, bits: isCoded(dense) ? dense.bits : undefined }
+  }
+  function decode({ size, source, bits }: StoredValues): Span {
+    const values = allocate(size)
+    device.add(values, 0, { factor: 1, source, bits })
+    return values
+  }
+  function addFactors({ left, right, expansions }: StoredFactors): void {
+    const operands = { out: target, a: decode(left), b: decode(right), addend: target }
+    device.multiply({ ...operands, scale: factor, addendFactor: keep }, expansions)
+  }
+
   switch (message.kind) {
-    case 'sum':
-      break
     case 'device':
-      message.addTo(target, factor)
+      if ('source' in message.content) device.add(target, keep, { ...message.content, factor })
+      else addFactors(message.content)
+      break
+    case 'dense':
+      device.add(target, keep, { ...upload(message), factor })
       break
     case 'sparse':
     case 'blocks':
+      device.add(target, keep)
       device.scatter(target, 1, factor, listEntries(message) as Entries)
-      break
-    case 'dense':
-      device.add(target, 1, temporaries.uploadTerm(factor, message))
       break
     case 'byte':
     case 'sign': {
-      const term = toCodes(message)
-      device.add(target, 1, temporaries.uploadTerm(Math.fround(factor) * term.factor, term.coded))
+      const { coded, factor: scale } = toCodes(message)
+      device.add(target, keep, { ...upload(coded), factor: Math.fround(factor) * scale })
       break
     }
     case 'low-rank': {
-      const [left, right] = [message.left, message.right].map((coded) => ({
-        size: coded.size,
-        codes: temporaries.uploadTerm(1, coded).source,
-      }))
-      addFactors(device, target, factor, left, right, getExpansions(JSON.stringify(message.shapes)))
+      const expansions = getExpansions(JSON.stringify(message.shapes))
+      addFactors({ left: upload(message.left), right: upload(message.right), expansions })
       break
     }
-    default:
-      message satisfies never
+    case 'sum': {
+      // The target may be among the terms, so it changes last.
+      const sum = allocate(message.size)
+      device.add(sum, 0)
+      for (const term of message.terms) addMessage(device, sum, 1, term.weight, term.message)
+      if (message.divisor !== 1) device.assign(sum, divide, [sum, message.divisor])
+      device.add(target, keep, { factor, source: sum })
+    }
   }
-  temporaries.release()
-}
-
-/** Equal shapes get the same array of products, whose table a GPU keeps. */
-const getExpansions = memoizeByText((shapes) => listExpansions(JSON.parse(shapes)))
-
-/** The codes of this many values. */
-interface CodesOnDevice {
-  size: number
-  codes: Span
-}
-
-/** Adds a multiple of a low-rank message whose factors are on the device. */
-export function addFactors(
-  device: Device,
-  target: Span,
-  factor: number,
-  left: CodesOnDevice,
-  right: CodesOnDevice,
-  expansions: readonly Product[],
-): void {
-  const temporaries = new Temporaries(device)
-  const [a, b] = [temporaries.decode(left, LEFT_BITS), temporaries.decode(right, RIGHT_BITS)]
-  device.multiply({ out: target, a, b, scale: factor, addend: target, addendFactor: 1 }, expansions)
-  temporaries.release()
-}
-
-/** Vectors that are only needed to add one message. */
-class Temporaries {
-  private readonly spans: Span[] = []
-
-  constructor(private readonly device: Device) {}
-
-  uploadTerm(
-    factor: number,
-    message: CodedMessage | { kind: 'dense'; values: Float32Array },
-  ): Term {
-    const words = isCoded(message) ? toDeviceWords(message) : message.values
-    const source = this.allocate(words.length)
-    this.device.write(source, words)
-    return { factor, source, bits: isCoded(message) ? message.bits : undefined }
-  }
-
-  decode({ size, codes }: CodesOnDevice, bits: QuantizedBits): Span {
-    const values = this.allocate(size)
-    this.device.add(values, 0, { factor: 1, source: codes, bits })
-    return values
-  }
-
-  addUp({ size, terms, divisor }: MessageSum): Span {
-    const sum = this.allocate(size)
-    this.device.add(sum, 0)
-    for (const { weight, message } of terms) addMessage(this.device, sum, 1, weight, message)
-    if (divisor !== 1) this.device.assign(sum, divide, [sum, divisor])
-    return sum
-  }
-
-  release(): void {
-    for (const { storage } of this.spans) this.device.release(storage)
-  }
-
-  private allocate(size: number): Span {
-    const span = { storage: this.device.allocate(size), offset: 0, size }
-    this.spans.push(span)
-    return span
-  }
+  for (const { storage } of temporaries) device.release(storage)
 }

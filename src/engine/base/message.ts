@@ -4,7 +4,7 @@
  */
 
 import { type CodedMessage, createCodedMessage, joinCodes } from './codes.ts'
-import type { Entries, QuantizedBits, Span } from './device.ts'
+import type { Entries, Product, QuantizedBits, Span } from './device.ts'
 import { type LowRankMessage, listExpansions } from './low-rank.ts'
 import { multiplyArrays } from './products.ts'
 
@@ -47,13 +47,18 @@ export interface DeviceMessage {
   readonly bytes: number
   /** As in `countScalars`. */
   readonly scalars: number
-  addTo(target: Span, factor: number): void
+  readonly content: StoredValues | StoredFactors
   read(): Promise<WireMessage>
   readSquaredNorm(): Promise<number>
   /** Each call needs one more call of `release`. */
   retain(): void
   release(): void
 }
+
+/** Floats on a device, or with `bits` their codes. */
+export type StoredValues = { size: number; source: Span; bits?: QuantizedBits }
+/** A low-rank message on a device, with the products that expand it. */
+export type StoredFactors = { left: StoredValues; right: StoredValues; expansions: Product[] }
 
 /** The result of a round, which the device adds up: sum_j weight_j message_j / divisor. */
 export interface MessageSum {

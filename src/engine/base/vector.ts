@@ -162,11 +162,11 @@ export class Vector implements Span {
     return this
   }
 
-  /** Returns a new vector whose bytes are the codes of this one (`Device.encode`). */
-  encode(bits: QuantizedBits, scale?: Vector): Vector {
-    const codes = this.space.allocate(countDeviceWords(this.size, bits))
-    this.device.encode(codes, this, bits, scale)
-    return codes
+  /** Returns the codes of this vector (`Device.encode`), which are the bytes of a new one. */
+  encode(bits: QuantizedBits, scale?: Vector) {
+    const source = this.space.allocate(countDeviceWords(this.size, bits))
+    this.device.encode(source, this, bits, scale)
+    return { size: this.size, source, bits }
   }
 
   findLargest(selection: Selection): Promise<Entries | null> {

@@ -16,15 +16,15 @@ export const byte: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create: () => ({
     async compress(v) {
-      const { size, space } = v
+      const { size } = v
       const scale = v.reduce('largest magnitude')
       const codes = v.encode(8, scale)
-      return createDeviceMessage(v, [scale, codes], {
+      return createDeviceMessage(v, [scale, codes.source], {
         bytes: SCALE_BYTES + size,
         scalars: 1 + size / 4,
-        addTo: (target, factor) => space.device.add(target, 1, { factor, source: codes, bits: 8 }),
+        content: codes,
         async read() {
-          const withoutHeaders = codes.part(countHeaderWords(size, 8), Math.ceil(size / 4))
+          const withoutHeaders = codes.source.part(countHeaderWords(size, 8), Math.ceil(size / 4))
           const [[largest], words] = await Promise.all([scale.read(), withoutHeaders.read()])
           const bytes = new Int8Array(words.buffer, 0, size)
           return { kind: 'byte', size, scale: largest, codes: bytes }
@@ -48,12 +48,12 @@ export const sign: CompressorDefinition<typeof hyperparameters.shape> = {
       const scale = v.reduce('sum of magnitudes')
       const rounded = space.allocate(size).assign(copySign, scale.scale(1 / size), v)
       const codes = v.encode(1)
-      return createDeviceMessage(v, [scale, rounded, codes], {
+      return createDeviceMessage(v, [scale, rounded, codes.source], {
         bytes: SCALE_BYTES + Math.ceil(size / 8),
         scalars: 1 + size / 32,
-        addTo: (target, factor) => space.device.add(target, 1, { factor, source: rounded }),
+        content: { size, source: rounded },
         async read() {
-          const [[mean], coded] = await Promise.all([scale.read(), readCodes(codes, size, 1)])
+          const [[mean], coded] = await Promise.all([scale.read(), readCodes(codes)])
           // In codes, a set bit is a negative value. Unused bits must stay zero.
           const bits = coded.codes.subarray(getCodesOffset(size, 1)).map((byte) => ~byte)
           bits[bits.length - 1] &= 0xff >> (8 * bits.length - size)

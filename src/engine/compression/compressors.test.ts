@@ -7,7 +7,7 @@ import { countScalars, decodeMessage, listEntries, readMessage } from '../base/m
 import type { Vector } from '../base/vector.ts'
 import { createBlockCompressor } from './block.ts'
 import { type CompressorConfig, compressorSchema, compressors, createCompressor } from './index.ts'
-import { kthLargest, largestMagnitudes } from './select.ts'
+import { findThreshold, largestMagnitudes } from './select.ts'
 import { exactTopK } from './top-k.ts'
 
 let backend: Backend
@@ -32,16 +32,17 @@ const configs: CompressorConfig[] = compressors.map(({ id }) => compressorSchema
 const place = (size: number) => ({ size, seed: 1, worker: 0 })
 
 describe('selection', () => {
-  it('finds the k-th largest, as sorting does', async () => {
+  it('finds the k-th largest magnitude, as sorting does', async () => {
     await fc.assert(
       fc.property(vectors, fc.nat(), (values, n) => {
         const k = 1 + (n % values.length)
-        expect(kthLargest(values.slice(), k)).toBe([...values].sort((a, b) => b - a)[k - 1])
+        const selection = { rank: k, maxCount: k, start: 0, stride: 1, count: values.length }
+        expect(findThreshold(values, selection)).toBe(values.map(Math.abs).sort().at(-k))
       }),
     )
   })
 
-  it('matches a stable sort on long vectors, whose candidates come from a histogram', async () => {
+  it('matches a stable sort on long vectors', async () => {
     await fc.assert(
       fc.property(
         fc.array(fc.float({ noNaN: true }), { minLength: 1, maxLength: 200, size: 'max' }),

@@ -8,7 +8,7 @@ import type { QuantizedBits } from '../base/device.ts'
 import type { DeviceMessage, WireMessage } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 
-type Codec = Pick<DeviceMessage, 'bytes' | 'scalars' | 'addTo' | 'read'>
+type Codec = Pick<DeviceMessage, 'bytes' | 'scalars' | 'content' | 'read'>
 
 /**
  * @param source the vector that the message stands for
@@ -50,7 +50,7 @@ export const viewAsMessage = (v: Vector, parts: readonly Vector[] = []): DeviceM
   createDeviceMessage(v, parts, {
     bytes: 4 * v.size,
     scalars: v.size,
-    addTo: (target, factor) => v.space.device.add(target, 1, { factor, source: v }),
+    content: { size: v.size, source: v },
     read: async () => ({ kind: 'dense', size: v.size, values: await v.read() }),
   })
 
@@ -62,14 +62,14 @@ export function copyToMessage(v: Vector, factor = 1): DeviceMessage {
 
 export function quantizeToMessage(v: Vector, bits: QuantizedBits): DeviceMessage {
   const codes = v.encode(bits)
-  return createDeviceMessage(v, [codes], {
+  return createDeviceMessage(v, [codes.source], {
     bytes: countValueBytes(v.size, bits),
     scalars: (v.size * bits) / 32,
-    addTo: (target, factor) => v.space.device.add(target, 1, { factor, source: codes, bits }),
-    read: () => readCodes(codes, v.size, bits),
+    content: codes,
+    read: () => readCodes(codes),
   })
 }
 
-/** Reads what `Vector.encode` has made of `size` values. */
-export const readCodes = async (codes: Vector, size: number, bits: QuantizedBits) =>
-  fromDeviceWords(await codes.read(), size, bits)
+/** Reads what `Vector.encode` has made of a vector. */
+export const readCodes = async ({ size, source, bits }: ReturnType<Vector['encode']>) =>
+  fromDeviceWords(await source.read(), size, bits)

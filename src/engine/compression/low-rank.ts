@@ -9,7 +9,6 @@
  */
 
 import { z } from 'zod'
-import { addFactors } from '../base/add-message.ts'
 import type { Layout, Product } from '../base/device.ts'
 import {
   countFactorValues,
@@ -64,21 +63,19 @@ export const lowRank: CompressorDefinition<typeof hyperparameters.shape> = {
           right.multiply(iteration === 0 ? start : left, v, rightProducts)
           left.multiply(right.orthonormalize(rightFactors), v, leftProducts)
         }
-        const leftCodes = { size: left.size, codes: left.encode(LEFT_BITS) }
-        const rightCodes = { size: right.size, codes: right.encode(RIGHT_BITS) }
-        left.dispose()
-        right.dispose()
-        return createDeviceMessage(v, [leftCodes.codes, rightCodes.codes], {
+        const content = {
+          left: left.encode(LEFT_BITS),
+          right: right.encode(RIGHT_BITS),
+          expansions,
+        }
+        for (const factor of [left, right]) factor.dispose()
+        return createDeviceMessage(v, [content.left.source, content.right.source], {
           bytes: countLowRankBytes(shapes),
-          scalars: (left.size * LEFT_BITS + right.size * RIGHT_BITS) / 32,
-          addTo: (target, factor) =>
-            addFactors(space.device, target, factor, leftCodes, rightCodes, expansions),
+          scalars: (counts.left * LEFT_BITS + counts.right * RIGHT_BITS) / 32,
+          content,
           async read() {
-            const factors = await Promise.all([
-              readCodes(leftCodes.codes, left.size, LEFT_BITS),
-              readCodes(rightCodes.codes, right.size, RIGHT_BITS),
-            ])
-            return { kind: 'low-rank', size, shapes, left: factors[0], right: factors[1] }
+            const [left, right] = await Promise.all([content.left, content.right].map(readCodes))
+            return { kind: 'low-rank', size, shapes, left, right }
           },
         })
       },

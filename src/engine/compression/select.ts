@@ -18,37 +18,29 @@ export function countKeptEntries(ratio: number, size: number): number {
   return Math.max(1, Math.min(size, Math.round(ratio * size)))
 }
 
-/**
- * Returns the k-th largest value (k from 1), by quickselect. Reorders `values`. NaN counts as the
- * smallest value.
- */
-export function kthLargest(values: Float32Array, k: number): number {
-  for (let i = 0; i < values.length; i++)
-    if (Number.isNaN(values[i])) values[i] = Number.NEGATIVE_INFINITY
-  const target = values.length - k
-  let low = 0
-  let high = values.length - 1
-  while (low < high) {
-    const pivot = medianOfThree(values[low], values[(low + high) >> 1], values[high])
-    let i = low
-    let j = high
-    while (i <= j) {
-      while (values[i] < pivot) i++
-      while (values[j] > pivot) j--
-      if (i > j) break
-      const swapped = values[i]
-      values[i++] = values[j]
-      values[j--] = swapped
-    }
-    if (target <= j) high = j
-    else if (target >= i) low = i
-    else break
-  }
-  return values[target]
-}
+/** Without the sign, the bits of floats are ordered as their magnitudes, and NaN is the largest. */
+const MAGNITUDE_BITS = 0x7fffffff
+const viewBits = (values: Float32Array) =>
+  new Int32Array(values.buffer, values.byteOffset, values.length)
 
-function medianOfThree(a: number, b: number, c: number): number {
-  return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c))
+const histogram = new Int32Array(2 ** 10)
+
+/**
+ * Radix selection: a histogram of the first ten bits tells which of them the k-th largest magnitude
+ * has (k from 1). Only the values that agree with it go on to the next ten.
+ * @returns the bits of that magnitude, and how many of the k largest are equal to it
+ */
+function findKthMagnitude(bits: Int32Array, k: number, shift = 21): [number, number] {
+  const first = bits[0] & MAGNITUDE_BITS
+  if (bits.every((other) => (other & MAGNITUDE_BITS) === first)) return [first, k]
+  histogram.fill(0)
+  for (let i = 0; i < bits.length; i++) histogram[(bits[i] >> shift) & 1_023]++
+  let digit = 1_023
+  while (k > histogram[digit]) k -= histogram[digit--]
+  const agreeing = new Int32Array(histogram[digit])
+  for (let i = 0, count = 0; count < agreeing.length; i++)
+    if (((bits[i] >> shift) & 1_023) === digit) agreeing[count++] = bits[i]
+  return findKthMagnitude(agreeing, k, Math.max(0, shift - 10))
 }
 
 /**
@@ -56,63 +48,12 @@ function medianOfThree(a: number, b: number, c: number): number {
  * are taken.
  */
 export function largestMagnitudes(values: Float32Array, k: number): Uint32Array {
-  const candidates = findCandidatesByHistogram(values, k)
-  if (!candidates) return selectLargest(values, k)
-  const indices = selectLargest(gatherValues(values, candidates), k)
-  for (let i = 0; i < k; i++) indices[i] = candidates[indices[i]]
-  return indices
-}
-
-/**
- * A histogram of magnitudes, by their exponent and the first two bits of their mantissa. The last
- * four bins have infinity and NaN.
- */
-const histogram = new Int32Array(1_024)
-
-/**
- * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as
- * fast as quickselect on all. Null for short vectors and for those that are not finite.
- */
-function findCandidatesByHistogram(values: Float32Array, k: number): Uint32Array | null {
-  if (values.length < histogram.length) return null
-  const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
-  /**
-   * Bits 21 to 30 of a float32 are its bin: the shift drops the rest of the mantissa, and the mask
-   * drops the sign.
-   */
-  histogram.fill(0)
-  for (let i = 0; i < bits.length; i++) histogram[(bits[i] >> 21) & 1_023]++
-  if (histogram.subarray(-4).some(Boolean)) return null
-  let lowestBin = histogram.length
-  let count = 0
-  while (count < k && lowestBin > 0) count += histogram[--lowestBin]
-  const positions = new Uint32Array(count)
-  for (let i = 0, foundCount = 0; foundCount < count; i++) {
-    positions[foundCount] = i
-    // This adds 1 if the entry's bin is at least `lowestBin`, without a branch.
-    foundCount += (lowestBin - 1 - ((bits[i] >> 21) & 1_023)) >>> 31
-  }
-  return positions
-}
-
-/** Returns the k-th largest magnitude (k from 1). */
-function kthMagnitude(values: Float32Array, k: number): number {
-  const magnitudes = new Float32Array(values.length)
-  for (let i = 0; i < values.length; i++) magnitudes[i] = Math.abs(values[i])
-  return kthLargest(magnitudes, k)
-}
-
-function selectLargest(values: Float32Array, k: number): Uint32Array {
-  const threshold = kthMagnitude(values, k)
+  const bits = viewBits(values)
+  let [threshold, tiesLeft] = findKthMagnitude(bits, k)
   const indices = new Uint32Array(k)
-  let aboveCount = 0
-  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]) > threshold) aboveCount++
-  let tiesLeft = k - aboveCount
-  let count = 0
-  for (let i = 0; i < values.length && count < k; i++) {
-    const magnitude = Math.abs(values[i])
-    // The negated comparison makes NaN count as a tie, so that k positions are always found.
-    if (magnitude > threshold || (!(magnitude < threshold) && tiesLeft-- > 0)) indices[count++] = i
+  for (let i = 0, count = 0; count < k; i++) {
+    const magnitude = bits[i] & MAGNITUDE_BITS
+    if (magnitude >= threshold && (magnitude > threshold || tiesLeft-- > 0)) indices[count++] = i
   }
   return indices
 }
@@ -130,8 +71,8 @@ export function findThreshold(values: Float32Array, { rank, start, stride, count
     sample = new Float32Array(count)
     for (let i = 0; i < count; i++) sample[i] = values[(start + i * stride) % values.length]
   }
-  const candidates = findCandidatesByHistogram(sample, rank)
-  return kthMagnitude(candidates ? gatherValues(sample, candidates) : sample, rank)
+  const [threshold] = findKthMagnitude(viewBits(sample), rank)
+  return new Float32Array(Int32Array.of(threshold).buffer)[0]
 }
 
 /** A device returns up to this many entries more than k, to include ties with the k-th. */

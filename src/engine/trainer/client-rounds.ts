@@ -20,7 +20,7 @@ import { createCompressor } from '../compression/index.ts'
 import { assignClientsToWorker, type SampledClient } from '../data/clients.ts'
 import { findDifferentialPrivacy } from '../protection/privacy.ts'
 import { LAST_STEP, takeTurn } from './client-turn.ts'
-import { averageWithScalars, type RoundArray } from './communicator.ts'
+import type { RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { StepContexts, StepParts } from './step-contexts.ts'
 import type { SimulatedClients } from './trainer-options.ts'
@@ -313,8 +313,11 @@ export class ClientRounds {
       },
       gradient: async () => this.parts.device.gradient.zero(),
       average: (vectors, algorithmScalars) =>
-        rounds.runOnArrays(roundIndex, modelState.attachTo(vectors), (arrays) =>
-          averageWithScalars(arrays, algorithmScalars, replaceByClientMeans),
+        rounds.runOnArrays(
+          roundIndex,
+          modelState.attachTo(vectors),
+          replaceByClientMeans,
+          algorithmScalars,
         ),
     })
   }

@@ -166,18 +166,9 @@ export class RosterChanged extends Error {
 }
 
 /**
- * Copies vectors to main memory, exchanges them in one round, and writes the results back. If the
- * round is rejected, the vectors keep their values.
+ * Copies vectors to main memory, exchanges them in two halves as in Communicator.beginMix, and writes
+ * the results back. If the round is rejected, the vectors keep their values.
  */
-export async function exchangeVectors(
-  vectors: ExchangedVectors,
-  round: (arrays: RoundArray[]) => Promise<void>,
-): Promise<void> {
-  const finishRound = await beginExchange(vectors, async (arrays) => () => round(arrays))
-  await finishRound()
-}
-
-/** Does `exchangeVectors` in two halves, as in Communicator.beginMix. */
 export async function beginExchange(
   vectors: ExchangedVectors,
   beginRound: (arrays: RoundArray[]) => Promise<() => Promise<void>>,
@@ -193,22 +184,6 @@ export async function beginExchange(
       vector.write(arrays[i].values)
     })
   }
-}
-
-/**
- * Averages an algorithm's scalars in the same round as the arrays, and replaces them by their
- * means.
- */
-export async function averageWithScalars(
-  arrays: RoundArray[],
-  scalars: Float32Array | undefined,
-  average: (arrays: RoundArray[]) => Promise<void>,
-): Promise<void> {
-  if (!scalars) return average(arrays)
-  // Arrays of the kind `state` are never rounded to float16.
-  const scalarArray: RoundArray = { kind: 'state', values: scalars.slice() }
-  await average([...arrays, scalarArray])
-  scalars.set(scalarArray.values)
 }
 
 /**

@@ -12,7 +12,7 @@ import type { FrozenMode } from '../data/stored-images.ts'
 import { computeWhiteningFilters } from '../models/whitening.ts'
 import { freezesBatchNorm } from '../settings/constraints/training.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
+import type { Communicator, RoundArray } from './communicator.ts'
 import type { DeviceObjects } from './device-objects.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
@@ -96,8 +96,11 @@ export class ModelState {
     if (!isFrozenAt(config, step) || isFrozenAt(config, step - 1)) return
     await finishPendingMix()
     if (calibrate) await calibrate(algorithm.model, { isLocal: keepsOwnState(config) })
-    else if (runner.state && this.freezesCommonStatistics)
-      await exchangeVectors({ state: runner.state }, (arrays) => communicator.average(arrays))
+    else if (runner.state && this.freezesCommonStatistics) {
+      const values = await runner.state.read()
+      await communicator.average([{ kind: 'state', values }])
+      runner.state.write(values)
+    }
   }
 
   /**

@@ -7,7 +7,7 @@ import type { ExchangedVectors } from '../algorithms/types.ts'
 import { type Message, readMessage, type VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import { copyToMessage, viewAsMessage } from '../compression/device-message.ts'
-import { exchangeVectors, type RoundArray, type RoundMessage } from './communicator.ts'
+import { beginExchange, type RoundArray, type RoundMessage } from './communicator.ts'
 import type { PendingLosses } from './losses.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
@@ -90,16 +90,25 @@ export class RoundRunner {
     })
   }
 
-  /** Reads vectors from the device, runs the round on their values, and writes the results back. */
-  runOnArrays(step: number, vectors: ExchangedVectors, runRound: ArrayRound): Promise<void> {
-    return exchangeVectors(vectors, async (arrays) => {
+  /**
+   * Reads vectors from the device, runs the round on their values, and writes the results back.
+   * @param scalars of the algorithm, which take part as the kind `state`, so never as float16
+   */
+  async runOnArrays(
+    step: number,
+    vectors: ExchangedVectors,
+    runRound: ArrayRound,
+    scalars?: Float32Array,
+  ): Promise<void> {
+    const finish = await beginExchange(vectors, async (arrays) => async () => {
       await this.run(step, () => {
         this.refuseDivergedModel(step, arrays)
-        return runRound(arrays)
+        return runRound(scalars ? [...arrays, { kind: 'state', values: scalars }] : arrays)
       })
       const model = findModel(arrays)
       if (model) this.keepModel(model)
     })
+    await finish()
   }
 
   /**

@@ -16,7 +16,7 @@ import {
 } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { BatchGradients } from './batch-gradients.ts'
-import { averageWithScalars, beginExchange, tradeModelSums } from './communicator.ts'
+import { beginExchange, tradeModelSums } from './communicator.ts'
 import type { Counters } from './counters.ts'
 import type { PendingLosses } from './losses.ts'
 import type { ModelState } from './model-state.ts'
@@ -114,9 +114,7 @@ export class StepContexts {
         const vectors = modelState.attachTo(algorithmVectors)
         this.countServerTraffic(vectors, { includesSelf: true })
         const averageEqually: ArrayRound = (arrays) => options.communicator.average(arrays)
-        return rounds.runOnArrays(step, vectors, (arrays) =>
-          averageWithScalars(arrays, algorithmScalars, averageEqually),
-        )
+        return rounds.runOnArrays(step, vectors, averageEqually, algorithmScalars)
       },
     }
   }
