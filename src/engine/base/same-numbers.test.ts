@@ -13,6 +13,7 @@ import { buildModel, modelNames } from '../models/index.ts'
 import { initialParameters } from '../models/initialize.ts'
 import { mixingMatrix, topologyNames } from '../topology/graphs.ts'
 import { computeLearningRate } from '../trainer/schedule.ts'
+import { readMessage } from './message.ts'
 import { withOtherMath } from './other-math.fixture.ts'
 import { randomStream } from './random.ts'
 
@@ -52,7 +53,9 @@ async function messages() {
   const place = { size: 2_000, seed: 5, worker: 2 }
   const made = compressors.map(({ id }) => createCompressor(compressorSchema.parse({ id }), place))
   return Promise.all(
-    made.flatMap((compressor) => upTo(10).map((step) => compressor.compress(v, step))),
+    made.flatMap((compressor) =>
+      upTo(10).map((step) => compressor.compress(v, step).then(readMessage)),
+    ),
   )
 }
 

@@ -14,7 +14,8 @@ import { openHeap } from './heap.ts'
 
 const heap = await openHeap('simd')
 const random = randomStream(0, 'self-test')
-const noise = (length: number) => Float32Array.from({ length }, () => random.uniform() - 0.5)
+const noise = (length: number, stream = random) =>
+  Float32Array.from({ length }, () => stream.uniform() - 0.5)
 
 function vectorOf(
   values: ArrayLike<number>,
@@ -88,7 +89,9 @@ it.each([
   'orthogonalizes %i x %i as float64 does, whatever its rank and scale',
   { tags: 'long' },
   async (rows, columns) => {
-    const [left, right, full] = [noise(rows), noise(columns), noise(rows * columns)]
+    // Its own stream gives it the same matrices, whichever tests have run before.
+    const stream = randomStream(0, 'self-test')
+    const [left, right, full] = [rows, columns, rows * columns].map((size) => noise(size, stream))
     const nearRankOne = (share: number) =>
       full.map((value, k) => left[Math.floor(k / columns)] * right[k % columns] + share * value)
     // as the gradient of a convolution whose outer taps see only padding
