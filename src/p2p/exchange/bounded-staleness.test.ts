@@ -42,7 +42,8 @@ function alone(maxStaleness: number) {
   const mix = async (value: number) => {
     const arrays = toModelArrays(value)
     await exchanges[0].mix(arrays)
-    return readFirstValues([arrays])[0][0]
+    // The weights are not exactly a third, and the mean only has to tell which vectors were used.
+    return Number(readFirstValues([arrays])[0][0].toFixed(4))
   }
   return { exchange: exchanges[0], receive, mix }
 }

@@ -91,7 +91,7 @@ it('the largest comparison is too long for a link, but opens from its page', {
 it.each([
   [/got "/, code.slice(0, 100)],
   [/unpacks to more/, encodeLinkCode(' '.repeat(3e6))],
-  [/3 for version/, encodeLinkCode({ version: 3, runs: [] })],
+  [/4 for version/, encodeLinkCode({ version: 4, runs: [] })],
   [/other settings/, comparisonOf(1, 'learningRate').code],
 ])('a link is refused with %s', (message, other) => {
   expect(() => parseReportedResults(other, plan)).toThrow(message)
@@ -121,7 +121,7 @@ describe('a link of release 0.5.0', () => {
   }
   const repeat = (key: string) => ({ ...runs[0], key, parametersSha256: '0' })
 
-  it('finds its runs by their former keys, and knows which an earlier trainer has made', () => {
+  it('finds its runs by their former keys, and knows that an earlier trainer has made them', () => {
     const reported = openLink([
       '38e0b7304f850b213cbaaa6c00510cd6',
       '428c476c5dec45ef6503d9b94eca9ff3',
@@ -129,7 +129,7 @@ describe('a link of release 0.5.0', () => {
     expect([...reported.keys()]).toEqual([gtMuon, dSum])
     expect(compareWithReported(reported, [gtMuon, dSum].map(repeat))).toEqual([
       'earlier-trainer',
-      'different',
+      'earlier-trainer',
     ])
   })
 
