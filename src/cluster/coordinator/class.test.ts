@@ -33,7 +33,9 @@ function withWorker(page: Page): Page {
       try {
         if (!own.settled) page.step = await own.settle(page.step)
         await new Promise((resolve) => setTimeout(resolve, COMPUTE_MS))
-        await own.mix([{ kind: 'model', values: new Float32Array(1) }])
+        await own.mixVectors([
+          { kind: 'model', message: { kind: 'dense', size: 1, values: new Float32Array(1) } },
+        ])
         page.train(1)
       } catch (error) {
         if (exchange === own && !(error instanceof InterruptedRound)) throw error

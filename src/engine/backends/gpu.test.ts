@@ -2,20 +2,24 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { chooseBackend } from './choose.ts'
 import { openDevice } from './gpu.ts'
 
-afterEach(() => vi.unstubAllGlobals())
+afterEach(() => {
+  vi.unstubAllGlobals()
+  // Test files share their modules, so those that a test has changed must not stay.
+  vi.resetModules()
+})
 
 it('names the GPU that it computes on, where a laptop has two', async () => {
   const cardOf = (name: string) => ({
     info: { vendor: name },
     features: new Set(),
     limits: {},
-    requestDevice: async () => name,
+    requestDevice: async () => ({ label: name, lost: Promise.resolve() }),
   })
   const requestAdapter = async (options?: GPURequestAdapterOptions) =>
     cardOf(options?.powerPreference === 'high-performance' ? 'the fast card' : 'the thrifty card')
   vi.stubGlobal('location', {})
   vi.stubGlobal('navigator', { gpu: { requestAdapter } })
-  expect(await openDevice()).toBe('the fast card')
+  expect((await openDevice()).label).toBe('the fast card')
   expect((await chooseBackend('wgsl')).adapter).toBe('the fast card')
 })
 

@@ -1,9 +1,11 @@
 /* Several workers that exchange over a network in memory, for tests of the exchange. */
 
+import { decodeMessage } from '../../engine/base/message.ts'
 import type { RoundArray } from '../../engine/index.ts'
 import { Exchange as PlainExchange } from '../exchange/exchange.ts'
 import type { ExchangeOptions } from '../exchange/exchange-options.ts'
 import { roundWeights } from '../exchange/gossip.ts'
+import { createDenseArray } from '../exchange/round.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import { createMemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts'
 
@@ -32,10 +34,14 @@ export class InterruptedRound extends Error {
   }
 }
 
-/** An exchange that can also mix arrays in one call. */
+/** An exchange that can also mix arrays in place. */
 export class Exchange extends PlainExchange {
   async mix(arrays: RoundArray[]): Promise<void> {
-    await (await this.beginMix(arrays))()
+    const results = await this.mixVectors(
+      arrays.map(({ kind, values }) => createDenseArray(kind, values)),
+    )
+    const mixed = results.map(decodeMessage)
+    for (const [k, { values }] of arrays.entries()) values.set(mixed[k])
   }
 }
 

@@ -43,7 +43,9 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
           onFinalModels()
           page.finish()
         } else {
-          await own.mix([{ kind: 'model', values: new Float32Array(1) }])
+          await own.mixVectors([
+            { kind: 'model', message: { kind: 'dense', size: 1, values: new Float32Array(1) } },
+          ])
           page.metric({
             ...stepEvent(page.rank, ++page.step),
             payloadBytes: bytesBefore + own.sentBytes().payload,

@@ -46,7 +46,7 @@ describe('a plan with 16-bit floats', () => {
       ])
       return new Set(factors.map(([, buffer, factor]) => `${buffer} ${Math.log2(Number(factor))}`))
     }
-    expect(factorsOf(1, softwareTiles)).toEqual(new Set(['dLogits 8', 'gradient -8', 'out -8']))
+    expect(factorsOf(1, softwareTiles)).toEqual(new Set(['dLogits 8', 'gradient -8']))
     expect(factorsOf(100, hardwareTiles)).toEqual(new Set(['dLogits 15', 'gradient -15']))
   })
 })

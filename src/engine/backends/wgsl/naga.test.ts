@@ -19,7 +19,9 @@ import { generateKernels } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import { generateShader } from './shader.ts'
 import { getTiles, largeVariants, smallVariants } from './tiles.ts'
-import { vectorShaders } from './vectors/shaders.ts'
+import { everyOperation } from './vectors/self-test.ts'
+import { generateVectorShader } from './vectors/shader.ts'
+import { defineFormulaShader, vectorShaders } from './vectors/shaders.ts'
 
 const allTiles = [
   getTiles('plain'),
@@ -73,8 +75,11 @@ describe.runIf(spawnSync('naga', ['--version']).status === 0)('naga', () => {
       ...modelNames.map((name) => buildModel(name, shapes10.manifest)),
       ...modelsWithEveryLayer,
     ]
+    const formula = defineFormulaShader(everyOperation, ['values', 'values', 'single', 'number'])
     const shaders = new Set([
-      ...Object.values(vectorShaders).map(({ code }) => code),
+      ...[...Object.values(vectorShaders), formula].map(
+        (shader) => generateVectorShader(shader, 2).code,
+      ),
       ...models.flatMap(shadersOf),
     ])
     expect(validate([...shaders])).toBe('')
@@ -82,6 +87,7 @@ describe.runIf(spawnSync('naga', ['--version']).status === 0)('naga', () => {
   })
 
   it('refuses a shader with a wrong type', () => {
-    expect(validate([vectorShaders.add.code.replace('g.a', 'g.size')])).toContain('0.wgsl')
+    const { code } = generateVectorShader(vectorShaders.add)
+    expect(validate([code.replace('keep * ', 'size * ')])).toContain('0.wgsl')
   })
 })

@@ -22,7 +22,7 @@ const TOLERANCE = 1e-3
 
 type Check = (v: Vector, w: Vector) => Promise<Float32Array> | Vector
 
-const everyOperation: Formula = (m, x, y, norm, a) =>
+export const everyOperation: Formula = (m, x, y, norm, a) =>
   m.add(
     m.div(m.mul(m.min(x, a), m.above(y, 0)), m.sqrt(norm)),
     m.ifFinite(norm, m.sub(m.max(x, y), 0.5)),
