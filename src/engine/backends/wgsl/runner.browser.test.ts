@@ -53,6 +53,7 @@ function smallModel() {
 describe('training on wgsl', () => {
   it('submits before it has recorded more passes than Firefox on a Mac can take', async () => {
     const [x, y] = [backend.vectors(4).zeros(), backend.vectors(4).zeros()]
+    await y.read()
     const [begun, submitted] = [
       vi.spyOn(GPUCommandEncoder.prototype, 'beginComputePass'),
       vi.spyOn(GPUQueue.prototype, 'submit'),
