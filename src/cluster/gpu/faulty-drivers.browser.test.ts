@@ -67,6 +67,12 @@ const halfSteps = changing(
   'factor * value(',
   '0.5 * factor * value(',
 )
+/** Only in the kernels of a model: those for vectors have no plain variants. */
+const refusedWorkgroupMemory = changing(
+  (code) => code.includes('var<workgroup>') && !code.includes('tableRows'),
+  /$/g,
+  ' refused',
+)
 
 describe('auto', () => {
   it.each<[string, Faults, RunConfig, RegExp]>([
@@ -98,11 +104,7 @@ describe('auto', () => {
     ],
     [
       'refuses the kernels of a model that have workgroup memory',
-      changing(
-        (code) => code.includes('var<workgroup>') && !code.includes('tableRows'),
-        /$/g,
-        ' refused',
-      ),
+      refusedWorkgroupMemory,
       linear,
       /plain kernels .* does not compile/,
     ],
@@ -311,10 +313,7 @@ it('remembers the winner and the verdict, tests the winner again, and forgets on
   )
   expect([put.mock.calls.length, devices.length]).toEqual([0, 2])
 
-  Object.assign(
-    faults,
-    changing((code) => code.includes('var<workgroup>'), /$/g, ' refused'),
-  )
+  Object.assign(faults, refusedWorkgroupMemory)
   expect((await select(linear, { tunings })).kernels).toBe('plain')
   await select(linear, { tunings })
   expect([...stored.values()]).toMatchObject([

@@ -39,7 +39,7 @@ export async function openTfjsBackend(choice: BackendChoice): Promise<Backend> {
 }
 
 /**
- * Stops tfjs from computing small tensors on the CPU. Otherwise a test of WebGPU with small vectors
+ * Stops tfjs from computing small tensors on the CPU. Otherwise a test of WebGPU with a small model
  * would test nothing.
  */
 function keepOnDevice(name: 'webgpu' | 'webgl'): void {

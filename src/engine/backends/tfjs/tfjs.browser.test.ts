@@ -1,5 +1,6 @@
 // @module-tag long
 
+import * as tf from '@tensorflow/tfjs'
 import { describe, expect, it, vi } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { Memory } from '../../base/memory.ts'
@@ -85,16 +86,14 @@ describe('in the browser', () => {
     expect(choice.reason).not.toBe('')
   })
 
-  it('webgpu computes small vectors on the device too', async () => {
-    const space = (await openBackend(await chooseBackend('webgpu'))).vectors(4)
-    const [x, y] = [space.zeros(), space.zeros()]
-    x.write(Float32Array.of(1, 2, 3, 4))
-    y.write(Float32Array.of(1, 1, 1, 1))
+  it('webgpu computes small tensors on the device too', async () => {
+    await openBackend(await chooseBackend('webgpu'))
     const dispatches = vi.spyOn(GPUComputePassEncoder.prototype, 'dispatchWorkgroups')
-    expect([...(await x.add(2, y).read())]).toEqual([3, 4, 5, 6])
+    const sum = tf.tidy(() => tf.add([1, 2, 3, 4], [2, 2, 2, 2]))
+    expect([...(await sum.data())]).toEqual([3, 4, 5, 6])
     expect(dispatches).toHaveBeenCalled()
     dispatches.mockRestore()
-    for (const vector of [x, y]) vector.dispose()
+    sum.dispose()
   })
 
   it('wasm, webgl and webgpu train as the plain cpu backend does', async () => {

@@ -63,7 +63,18 @@ const checks: Record<string, Check> = {
   'a small product': checkProduct(70, 18, 9),
   'a large product': checkProduct(SIZE, Math.ceil(MIN_RESULTS_FOR_LARGE_TILES / SIZE), 1),
   'the Gram-Schmidt process': (v) => v.orthonormalize([{ offset: 3, rows: 9, columns: 150 }]),
-  'top-k': checkCompressor({ id: 'top-k', ratio: 0.15 }),
+  // The compressor would read the whole vector if this found nothing, which would hide the fault.
+  async 'top-k'(v, w) {
+    const found = await w.findLargest({
+      rank: 150,
+      maxCount: 400,
+      start: 5,
+      stride: 2,
+      count: 1_000,
+    })
+    if (found) v.addMessage(0.7, { kind: 'sparse', size: SIZE, ...found })
+    return v.read()
+  },
   '8-bit quantization': checkCompressor({ id: 'byte' }),
   ...Object.fromEntries(
     ([16, 8, 4, 2, 1] as const).map((bits) => [
