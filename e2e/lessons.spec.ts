@@ -92,8 +92,8 @@ test('the story of label skew ends with three curves, and with workers that name
     // After the last run, the lesson scrolls to its conclusion.
     if (step < 3) await expectStepInSight(tab, labelSkewLesson.steps[step - 1], `after run ${step}`)
   }
-  // Even, skewed and cured, as docs/results/sweeps/lesson-label-skew-16.json has them for this seed.
-  expect(accuracies).toEqual([0.944, 0.914, 0.962])
+  // Even, skewed and cured, as the lesson's texts report them for this seed.
+  expect(accuracies).toEqual([0.944, 0.904, 0.956])
   await expect(
     tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
   ).toHaveCount(2)

@@ -50,7 +50,7 @@ export async function trainAndCollect(
       onEvent?.(event)
     },
     onInsight(insight) {
-      if (insight.type === 'models') model = insight.own
+      if (insight.type === 'models' && insight.rank === 0) model = insight.own
     },
   })
   expect(summary.status).toBe('finished')

@@ -146,7 +146,9 @@ describe('what gradient tracking keeps', () => {
 
   it('is nothing to methods without trackers', async () => {
     const plain = (await run({ algorithm: { id: 'd-sum' } })).evaluations
-    expect(new Set(plain.map(({ trackerError }) => trackerError))).toEqual(new Set([null]))
+    const alone = (await run({ algorithm: { id: 'gt-dsgd' }, workers: 1 })).evaluations
+    for (const evaluations of [plain, alone])
+      expect(new Set(evaluations.map(({ trackerError }) => trackerError))).toEqual(new Set([null]))
   })
 })
 

@@ -109,6 +109,8 @@ export async function testAveraged(
         },
     agreement: {
       ...measureConsensus(vectors, means),
+      // A single worker's correction is only rounding error, so there is nothing to compare it with.
+      ...(communicator.size === 1 && { trackerError: null }),
       distanceToMean: Math.sqrt(consensusTerms.squaredDistance[0]),
     },
   }

@@ -13,6 +13,7 @@ import {
   createPositiveIntegerParser,
 } from '../../../cli/flags/flag-values.ts'
 import { SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
+import { isPackage } from '../../../cli/system/paths.ts'
 import {
   type CompiledBackendName,
   chooseBackend,
@@ -54,9 +55,14 @@ interface ModelFlags extends Flags {
 const JSON_HELP = 'print one line of JSON, the last of the output'
 
 export function createBenchCommand(): Command {
-  return new Command('bench')
-    .description('Measure speed. Only compare figures from the same run on the same machine')
+  const bench = new Command('bench')
+    .description(
+      'Measure speed. Only compare figures from the same run on the same machine. The installed package has only the suite device',
+    )
     .addCommand(createDeviceSuite())
+  // The other suites are for work on the lab, and build a page from sources that the package lacks.
+  if (isPackage) return bench
+  return bench
     .addCommand(createCompressorSuite())
     .addCommand(createEngineSuite())
     .addCommand(createKernelSuite())

@@ -4,13 +4,18 @@ import { createBenchCommand } from './bench.ts'
 import { createQuadraticCommand } from './quadratic.ts'
 import { createVerifyCommand } from './verify.ts'
 
-export const measureCommands: CommandExtra = {
-  // `bench` builds a page from the sources, which the npm package does not contain.
-  commands: () => [
-    createVerifyCommand(),
-    createQuadraticCommand(),
-    ...(isPackage ? [] : [createBenchCommand()]),
+const examplesOfCheckout: NonNullable<CommandExtra['examples']> = [
+  ['bench compressors', 'times top-k, quantization and random blocks'],
+  ['bench engine --engines simd,tfjs-wasm', 'compares two engines on the same models and batches'],
+  [
+    'bench kernels --backend simd --models cnn-dropout --batch 10',
+    'shows where the time of a step goes',
   ],
+  ['bench gpu-estimate', 'estimates the time of a step on AMD GPUs from their compiler'],
+]
+
+export const measureCommands: CommandExtra = {
+  commands: () => [createVerifyCommand(), createQuadraticCommand(), createBenchCommand()],
   examples: [
     [
       'verify src/cluster/reference/cases/CASE.json',
@@ -18,15 +23,6 @@ export const measureCommands: CommandExtra = {
     ],
     ['quadratic --steps 100', 'compares GMC and DGC on a small quadratic problem'],
     ['bench device', 'measures the backends of this machine'],
-    ['bench compressors', 'times top-k, quantization and random blocks'],
-    [
-      'bench engine --engines simd,tfjs-wasm',
-      'compares two engines on the same models and batches',
-    ],
-    [
-      'bench kernels --backend simd --models cnn-dropout --batch 10',
-      'shows where the time of a step goes',
-    ],
-    ['bench gpu-estimate', 'estimates the time of a step on AMD GPUs from their compiler'],
+    ...(isPackage ? [] : examplesOfCheckout),
   ],
 }

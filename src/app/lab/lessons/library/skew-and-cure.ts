@@ -59,7 +59,7 @@ export const labelSkewLesson: LessonInput = {
       panels: ['averaged', 'swarm', 'pull'],
       watch:
         'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Under “Where they pull”, its dashed arrow shows where these classes pull it.',
-      seen: '89 to 96 %, which is 1 to 7 points less than before, and 3 with this seed. The worst worker’s local model is further behind, at 79 to 87 %.',
+      seen: '89 to 96 %, which is 1 to 7 points less than before, and 4 with this seed. The worst worker’s local model is further behind, at 79 to 87 %.',
       axis: 'steps',
       config: { alpha: 0.1, learningRate: 0.04 },
     },
