@@ -75,7 +75,9 @@ function createDeviceSuite(): Command {
     'how fast this device trains on each engine that works here, and what limits it',
     { seconds: 3, models: ['cnn', 'resnet20-gn', 'vit'], batch: 32 },
   ).action(async ({ models, batch, seconds, json }: ModelFlags) => {
-    const engines = await listAvailableEngines()
+    // The installed package has TensorFlow.js only for pages.
+    const engines = (await listAvailableEngines()).filter((name) => !isPackage || name !== 'wasm')
+    if (!engines.includes('wgsl')) reportProgress((await chooseBackend('auto', true)).reason)
     reportProgress(`${models.length * engines.length} measurements of ${seconds} s each`)
     let speed: DeviceSpeed | null = null
     let reportedLineCount = 0
