@@ -109,7 +109,8 @@ async function findAdapter(requested: string, autoLooksForGpu: boolean): Promise
   if (!inBrowser() && !isWgsl(requested) && !(requested === 'auto' && autoLooksForGpu))
     return noAdapter('this computer has no GPU')
   const gpu = await findGpu()
-  if (!gpu && !inBrowser()) return noAdapter('the package webgpu cannot be loaded here (`npm install webgpu` adds it)')
+  if (!gpu && !inBrowser())
+    return noAdapter('the package webgpu cannot be loaded here (`npm install webgpu` adds it)')
   if (!gpu)
     return noAdapter(
       isSecureContext
