@@ -144,7 +144,7 @@ describe('what gradient tracking keeps', () => {
     )
   })
 
-  it('is nothing to methods without trackers', async () => {
+  it('is not measured without trackers, or with a single worker', async () => {
     const plain = (await run({ algorithm: { id: 'd-sum' } })).evaluations
     const alone = (await run({ algorithm: { id: 'gt-dsgd' }, workers: 1 })).evaluations
     for (const evaluations of [plain, alone])

@@ -110,7 +110,9 @@ async function findAdapter(requested: string, autoLooksForGpu: boolean): Promise
     return noAdapter('this computer has no GPU')
   const gpu = await findGpu()
   if (!gpu && !inBrowser())
-    return noAdapter('the package webgpu cannot be loaded here (`npm install webgpu` adds it)')
+    return noAdapter(
+      'the package webgpu cannot be loaded here (install it with npm, where the lab is installed)',
+    )
   if (!gpu)
     return noAdapter(
       isSecureContext

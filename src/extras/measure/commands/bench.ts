@@ -57,10 +57,10 @@ const JSON_HELP = 'print one line of JSON, the last of the output'
 export function createBenchCommand(): Command {
   const bench = new Command('bench')
     .description(
-      'Measure speed. Only compare figures from the same run on the same machine. The installed package has only the suite device',
+      'Measure speed. Only compare figures from the same run on the same machine. The installed package has only `bench device`',
     )
     .addCommand(createDeviceSuite())
-  // The other suites are for work on the lab, and build a page from sources that the package lacks.
+  // The other suites are for work on the lab, and some need sources that the package lacks.
   if (isPackage) return bench
   return bench
     .addCommand(createCompressorSuite())

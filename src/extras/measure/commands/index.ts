@@ -4,7 +4,8 @@ import { createBenchCommand } from './bench.ts'
 import { createQuadraticCommand } from './quadratic.ts'
 import { createVerifyCommand } from './verify.ts'
 
-const examplesOfCheckout: NonNullable<CommandExtra['examples']> = [
+/** The installed package lacks these suites. */
+const checkoutOnlyExamples: NonNullable<CommandExtra['examples']> = [
   ['bench compressors', 'times top-k, quantization and random blocks'],
   ['bench engine --engines simd,tfjs-wasm', 'compares two engines on the same models and batches'],
   [
@@ -23,6 +24,6 @@ export const measureCommands: CommandExtra = {
     ],
     ['quadratic --steps 100', 'compares GMC and DGC on a small quadratic problem'],
     ['bench device', 'measures the backends of this machine'],
-    ...(isPackage ? [] : examplesOfCheckout),
+    ...(isPackage ? [] : checkoutOnlyExamples),
   ],
 }
