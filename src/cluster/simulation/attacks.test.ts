@@ -1,10 +1,12 @@
 import { expect, it } from 'vitest'
+import { decodeMessage } from '../../engine/base/message.ts'
 import {
   chooseBackend,
   openBackend,
   parseRunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
+import { averageVectors } from '../../engine/trainer/vector-rounds.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { simulateWithEvents } from '../results/events.fixture.ts'
 import { WorkerExchange } from '../worker/worker-exchange.ts'
@@ -49,27 +51,62 @@ it('a worker that sends NaN stops nobody, and its neighbors report it, but not a
   expect(summary.accuracy?.worst).toBe(Math.min(...honest.map(Number)))
 })
 
-/** Averages or mixes one number of each worker, as a run with these settings does. */
-async function combined(
-  input: RunConfigInput,
-  numbers: number[],
-  round: 'average' | 'mix',
-): Promise<number[]> {
-  const config = parseRunConfig({ workers: numbers.length, ...input })
-  const members = numbers.map((_, i) => `worker ${i}`)
+function connectWorkers(input: RunConfigInput): WorkerExchange[] {
+  const config = parseRunConfig(input)
+  const members = Array.from({ length: config.workers }, (_, i) => `worker ${i}`)
   const network = createMemoryNetwork(members)
-  const arrays = numbers.map((number) => [
-    { kind: 'model' as const, values: Float32Array.of(number) },
-  ])
-  const exchanges = members.map((self, worker) => {
+  return members.map((self, worker) => {
     const place = {
-      run: 'robustAggregation',
+      run: 'attacks',
       self,
       roster: { number: 1, members },
       transport: network.transport(self),
     }
     return new WorkerExchange({ ...place, config, worker, stepsDone: () => 0, onEvent: () => {} })
   })
+}
+
+it.each([
+  { attack: 'times-1000', privacy: 'secure-aggregation', mean: (1 + 2 + 3 * 1_000) / 6 },
+  { attack: 'sign-flip', privacy: 'secure-aggregation', mean: 0 },
+  { attack: 'sign-flip', privacy: 'none', mean: 0 },
+  { attack: 'zeros', privacy: 'none', mean: 0.5 },
+] as const)(
+  'with $attack and the protection $privacy, the attacker’s weight and scalars stay honest',
+  async ({ attack, privacy, mean }) => {
+    const algorithm = { id: 'fedavg' }
+    const exchanges = connectWorkers({ workers: 3, algorithm, attack, privacy: { id: privacy } })
+    // Every model is 1, and the workers have the weights 1, 2 and 3.
+    const results = await Promise.all(
+      exchanges.map(async (exchange, rank) => {
+        const weight = rank + 1
+        const scalars = Float32Array.of(5)
+        const message = { kind: 'dense', size: 1, values: Float32Array.of(weight) } as const
+        const parts = [{ kind: 'model', message } as const]
+        const [model] = await averageVectors(exchange, parts, { weight, scalars })
+        return [decodeMessage(model)[0], scalars[0]]
+      }),
+    )
+    expect(results).toEqual(Array(3).fill([expect.closeTo(mean, 3), expect.closeTo(5, 5)]))
+  },
+)
+
+it('refuses the attack nan with secure aggregation, which would send zeros', () => {
+  expect(() =>
+    connectWorkers({ algorithm: { id: 'fedavg' }, attack: 'nan', secureAggregation: true }),
+  ).toThrow('allowed with secure aggregation: all but nan')
+})
+
+/** Averages or mixes one number of each worker, as a run with these settings does. */
+async function combined(
+  input: RunConfigInput,
+  numbers: number[],
+  round: 'average' | 'mix',
+): Promise<number[]> {
+  const exchanges = connectWorkers({ workers: numbers.length, ...input })
+  const arrays = numbers.map((number) => [
+    { kind: 'model' as const, values: Float32Array.of(number) },
+  ])
   await Promise.all(
     exchanges.map(async (exchange, i) =>
       round === 'mix' ? (await exchange.beginMix(arrays[i]))() : exchange.average(arrays[i]),

@@ -206,7 +206,7 @@ export const isAttacker = ({ attack, attackers, workers }: AttackSettings, rank:
   attack !== 'none' && rank >= workers - attackers && rank < workers
 
 /**
- * The factor by which a worker multiplies everything that it sends for training. Its own training
+ * The factor by which a worker multiplies every vector that it sends for training. Its own training
  * is not affected.
  */
 export function getAttackFactor(config: AttackSettings, rank: number): number {

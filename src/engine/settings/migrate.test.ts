@@ -206,6 +206,8 @@ it('knows which runs an earlier trainer or draw has computed differently', () =>
   ])
   expect(differs(1, { algorithm: 'dmsgd' })).toBe(false)
   expect([differs(11, {}), differs(11, { trainer: TRAINER_VERSION })]).toEqual(['rounding', false])
+  const attacked = { algorithm: 'fednova', attack: 'sign-flip' }
+  expect([10, 11].map((trainer) => differs(11, { ...attacked, trainer }))).toEqual([true, false])
 })
 
 describe('a link or partial file', () => {
@@ -300,7 +302,7 @@ it('a model’s provenance keeps the rules of its split', () => {
 
 it('stores a configuration as version 11, and refuses a newer version', () => {
   const config = parseRunConfig({ seed: 7 })
-  expect(toStoredConfig(config)).toEqual({ version: 11, trainer: 10, ...config })
+  expect(toStoredConfig(config)).toEqual({ version: 11, trainer: 11, ...config })
   for (const stored of [toStoredConfig(config), config])
     expect(resolveStored(stored).config).toEqual(config)
   for (const version of [CONFIG_VERSION + 1, -1, 'one', '', null]) {

@@ -14,7 +14,8 @@ import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
 import { truncateText } from '../base/errors.ts'
 import { getOwnIndices } from '../data/own-indices.ts'
 import { hasUnequalGroups, MIN_ALPHA } from '../data/partition.ts'
-import { findUserData } from '../modalities/index.ts'
+import { findUserData, hasUnevenShards } from '../modalities/index.ts'
+import { getAttackFactor } from '../protection/attacks.ts'
 import { hasDpOnOwnData } from '../protection/own-data.ts'
 import { findDifferentialPrivacy, isPrivacySwitch } from '../protection/privacy.ts'
 import { freezesBatchNorm } from './constraints/training.ts'
@@ -44,7 +45,7 @@ export const CONFIG_VERSION = 11
  * Stored with a run's configuration from trainer 10 on. Raise it when the same settings give other
  * bits, and say in `findEarlierTrainer` which runs that concerns.
  */
-export const TRAINER_VERSION = 10
+export const TRAINER_VERSION = 11
 
 export const isConfigVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
@@ -266,9 +267,22 @@ function findEarlierTrainer(
   stored?: RenamedSettings,
 ): RunConfig['earlierTrainer'] {
   if (stored ? differsFromTodaysTrainer(run, stored) : earlierTrainer === true) return true
+  const isBeforeTrainer11 = version !== undefined && Number(trainer ?? 0) < 11
+  if (isBeforeTrainer11 && differsFromTrainer10(run)) return true
   const isBeforeTrainer10 = version !== undefined && trainer === undefined
   if (earlierTrainer === 'rounding' || (isBeforeTrainer10 && dependsOnRoundingOfTrainer9(run)))
     return 'rounding'
+}
+
+/** Whether a run uses any of the parts that trainer 10 computed differently. */
+function differsFromTrainer10(run: RunConfig): boolean {
+  // Attackers also scaled the scalars of an all-reduce, such as their weight.
+  const averagesScalars =
+    hasUnevenShards(run) ||
+    run.algorithm.id === 'fednova' ||
+    run.compressUpdates ||
+    run.calibrationImages > 0
+  return averagesScalars && getAttackFactor(run, run.workers - 1) !== 1
 }
 
 /** Up to trainer 9, these parts computed in float64, or in another order. */

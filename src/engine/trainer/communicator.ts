@@ -25,6 +25,8 @@ export interface RoundArray {
 export interface RoundMessage {
   kind: VectorKind
   message: Message
+  /** Whether it holds no vector, but numbers such as a worker's weight in a mean. */
+  holdsScalars?: boolean
 }
 
 /**

@@ -44,7 +44,15 @@ export async function averageVectors(
     scalars?.map((value) => (weight ?? 1) * value),
     weight === undefined ? undefined : Float32Array.of(weight),
   ].flatMap((values): RoundMessage[] =>
-    values ? [{ kind: 'state', message: { kind: 'dense', size: values.length, values } }] : [],
+    values
+      ? [
+          {
+            kind: 'state',
+            message: { kind: 'dense', size: values.length, values },
+            holdsScalars: true,
+          },
+        ]
+      : [],
   )
   const means = await communicator.averageVectors([...parts, ...numberParts], ranks)
   const numbers = means.splice(parts.length).map(decodeMessage)

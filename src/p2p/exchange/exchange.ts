@@ -352,12 +352,15 @@ export class Exchange extends Rounds implements Communicator {
     return this.options.isLost?.(sender, this.rank) ?? false
   }
 
-  /** A simulated Byzantine worker scales what it sends for training. Evaluations stay honest. */
+  /**
+   * A simulated Byzantine worker scales the vectors that it sends for training. Evaluations stay
+   * honest, and so do scalars: a scaled weight would divide the factor out of a weighted mean.
+   */
   private applyAttackScaling(arrays: FrameArray[]): FrameArray[] {
     const { attackScale = 1 } = this.options
     if (attackScale === 1) return arrays
     return arrays.map((array) =>
-      array.kind === 'evaluation' ? array : scaleArray(array, attackScale),
+      array.kind === 'evaluation' || array.holdsScalars ? array : scaleArray(array, attackScale),
     )
   }
 

@@ -35,6 +35,8 @@ export interface FrameArray {
   message: Message
   /** Dense values are sent, and arrive, rounded to float16. */
   float16?: boolean
+  /** As in `RoundMessage`. Only the sender knows it. */
+  holdsScalars?: boolean
 }
 
 /**

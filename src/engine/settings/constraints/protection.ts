@@ -90,6 +90,11 @@ export const protectionConstraints: Constraint[] = [
       `allowed with ${dataset}: all but label-flip; ${whyNot.labelFlip}`,
   ),
   refuseIf('attack', (run) => hasAttack(run) && explainNoCommunication(run)),
+  refuseWithSecureAggregation(
+    'attack',
+    (run) => run.attack === 'nan',
+    `all but nan. ${MASKS_NEED_INTEGERS}`,
+  ),
   noteNoEffectIf(
     'attackers',
     (run) =>
