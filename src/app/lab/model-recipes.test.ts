@@ -82,7 +82,7 @@ it('a run is short or full, also after another model is chosen', () => {
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
   expect(linkTo(findMinimalDraft(onCifar({ model: 'vit' }))).search).toBe(
-    '?dataset=cifar10&model=vit&simulated=true&v=11',
+    '?dataset=cifar10&model=vit&simulated=true&v=12',
   )
   for (const version of ['&v=1', '&v=3', '&v=5']) {
     const { draft } = parseUrl(new URL(`https://lab.test/?dataset=cifar10&model=vit${version}`))

@@ -92,7 +92,7 @@ describe('parseUrl', () => {
   it('reads configuration, room and secret', () => {
     const state = parseUrl(
       new URL(
-        'https://lab.example/?v=11&dataset=cifar10&algorithm.id=d-psgd&augment=false&peer=peers.example:9000/p#room=class-7&secret=s3cret',
+        'https://lab.example/?v=12&dataset=cifar10&algorithm.id=d-psgd&augment=false&peer=peers.example:9000/p#room=class-7&secret=s3cret',
       ),
     )
     expect(state.draft).toEqual({ dataset: 'cifar10', 'algorithm.id': 'd-psgd', augment: false })
@@ -189,7 +189,7 @@ describe('parseUrl', () => {
   ])('keeps the meaning of %s, also when the link is passed on', (query, expected) => {
     const state = parseUrl(new URL(`?${query}`, base))
     const passedOn = writeUrl(base, state)
-    expect(passedOn.searchParams.get('v')).toBe('11')
+    expect(passedOn.searchParams.get('v')).toBe('12')
     for (const { draft, problems } of [state, parseUrl(passedOn)]) {
       expect(problems).toEqual([])
       expect(checkDraft(draft).config).toMatchObject(expected)
@@ -197,7 +197,7 @@ describe('parseUrl', () => {
   })
 
   it('refuses an old name in a link of today’s version, and gives the standard one', () => {
-    const { draft, problems } = parseUrl(new URL('?shift=blur&steps=50&v=11', base))
+    const { draft, problems } = parseUrl(new URL('?shift=blur&steps=50&v=12', base))
     expect(draft).toEqual({ steps: '50' })
     expect(problems).toEqual([{ field: 'shift', message: 'has been renamed; write featureSkew' }])
   })
@@ -313,16 +313,16 @@ describe('writeUrl', () => {
       secret: '',
     }
     expect(writeUrl(new URL('?peer=a:1/p&alpha=9', base), state).href).toBe(
-      `http://localhost:8080/?topology=star&v=11&peer=a%3A1%2Fp`,
+      `http://localhost:8080/?topology=star&v=12&peer=a%3A1%2Fp`,
     )
     const connected = new URL('?ice=stun:a&secure=true&ice=stun:b', base)
     expect(writeUrl(connected, state).search).toBe(
-      `?topology=star&v=11&secure=true&ice=stun%3Aa&ice=stun%3Ab`,
+      `?topology=star&v=12&secure=true&ice=stun%3Aa&ice=stun%3Ab`,
     )
     expect(writeUrl(base, { ...state, simulated: true }).search).toBe(
-      `?topology=star&workers=7&simulated=true&v=11`,
+      `?topology=star&workers=7&simulated=true&v=12`,
     )
-    expect(writeUrl(base, { ...state, tabCount: 3 }).search).toBe('?topology=star&workers=3&v=11')
+    expect(writeUrl(base, { ...state, tabCount: 3 }).search).toBe('?topology=star&workers=3&v=12')
   })
 
   it('is read back as it was written', { tags: 'long' }, async () => {

@@ -300,9 +300,9 @@ it('a model’s provenance keeps the rules of its split', () => {
   expect(migrate(today)).toEqual(today)
 })
 
-it('stores a configuration as version 11, and refuses a newer version', () => {
+it('stores a configuration as version 12, and refuses a newer version', () => {
   const config = parseRunConfig({ seed: 7 })
-  expect(toStoredConfig(config)).toEqual({ version: 11, trainer: 11, ...config })
+  expect(toStoredConfig(config)).toEqual({ version: 12, trainer: 11, ...config })
   for (const stored of [toStoredConfig(config), config])
     expect(resolveStored(stored).config).toEqual(config)
   for (const version of [CONFIG_VERSION + 1, -1, 'one', '', null]) {

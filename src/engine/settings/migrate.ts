@@ -39,7 +39,7 @@ import { namedRecipes, recipeNames } from './recipes/named.ts'
 import { tryResolveConfig } from './resolve.ts'
 import type { SettingsFile } from './types.ts'
 
-export const CONFIG_VERSION = 11
+export const CONFIG_VERSION = 12
 
 /**
  * Stored with a run's configuration from trainer 10 on. Raise it when the same settings give other
@@ -70,6 +70,7 @@ export function migrateSettings(input: unknown, options: MigrationOptions = {}):
   const { version, values, choices } = splitOffVersion(input, isFromProgram)
   if (version === CONFIG_VERSION || (version === undefined && isFromProgram))
     return { values: parseValues(values), choices, notes: [] }
+  if (version === 11) return { values: migrateVersion11(parseValues(values)), choices, notes: [] }
   const renamed = rename(values, version ?? CONFIG_VERSION)
   const stored = { ...renamed, values: parseValues(renamed.values) }
   if (isCompleteConfig(values)) return { values: completeAsStored(stored), notes: [] }
@@ -105,8 +106,9 @@ export function migrateSweepSettings(choices: SettingValues, version?: number): 
  */
 export function readPastConfig(input: unknown): RunConfig {
   const { version = CONFIG_VERSION, values: storedValues } = splitOffVersion(input, false)
-  const stored = version < CONFIG_VERSION ? rename(storedValues, version) : undefined
-  const values = stored ? completeAsStored(stored) : storedValues
+  const stored = version <= 10 ? rename(storedValues, version) : undefined
+  let values = stored ? completeAsStored(stored) : storedValues
+  if (version === 11) values = migrateVersion11(values)
   // The first releases allowed any positive alpha. Such a value bypasses the schema's minimum.
   const { alpha } = values
   const hasTinyAlpha = typeof alpha === 'number' && alpha > 0 && alpha < MIN_ALPHA
@@ -178,7 +180,13 @@ function splitOffVersion(input: unknown, isFromProgram: boolean) {
 const unquoteNumber = (value: unknown) =>
   typeof value === 'string' && /^\s*\d+\s*$/.test(value) ? Number(value) : value
 
-/** Settings of an earlier version, under today's names. */
+/** Version 11 has today's names, and its runs store what their user chose. */
+function migrateVersion11(values: SettingValues): SettingValues {
+  const { parent } = values
+  return { ...values, ...(typeof parent === 'string' && { parent: migrateProvenance(parent) }) }
+}
+
+/** Settings of up to version 10, under today's names. */
 interface RenamedSettings {
   version: number
   values: SettingValues
@@ -260,7 +268,7 @@ function completeAsStored(stored: RenamedSettings): SettingValues {
   }
 }
 
-/** @param stored only for settings of an earlier version */
+/** @param stored only for settings of up to version 10 */
 function findEarlierTrainer(
   run: RunConfig,
   { earlierTrainer, trainer, version }: Record<string, unknown>,

@@ -99,7 +99,7 @@ it('finishes a migration that was interrupted between two folders', async () => 
 
 it.each([
   FILE.replace('steps: 3', 'steps: 4'),
-  `version: 11\n${FILE.replace('cropBy', 'cropPadding')}`,
+  `version: 12\n${FILE.replace('cropBy', 'cropPadding')}`,
 ])('keeps no stored value against the changed file %j', async (text) => {
   await writeFolderOfVersion8()
   const [{ config }] = await start(text)

@@ -186,13 +186,13 @@ describe('a sweep', () => {
       /sweep.yaml:1:1 axis: unknown part; allowed: name, version, base, rows, axes, tune, controls, trialLength. Did you mean axes\?$/,
     ],
     ['version: 99', /sweep.yaml:1:10 version: got 99; allowed: whole numbers, 1 to \d+$/],
-    ['version: 11\naxes: { shift: [blur] }', /axes.shift: has been renamed; write featureSkew$/],
+    ['version: 12\naxes: { shift: [blur] }', /axes.shift: has been renamed; write featureSkew$/],
     [
-      'version: 11\nbase: { drawVersion: 5 }',
+      'version: 12\nbase: { drawVersion: 5 }',
       /base.drawVersion: has been removed; .*dirichletGroups/,
     ],
     [
-      'version: 11\nbase: { attack: wrong-labels }',
+      'version: 12\nbase: { attack: wrong-labels }',
       /base.attack: got "wrong-labels"; .*label-flip/,
     ],
     [
