@@ -500,7 +500,7 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
 export { listTransfers } from './algorithms/transfers.ts'
-export { countBatchesPerPass } from './data/batches.ts'
+export { countDpPasses } from './data/dp-batches.ts'
 export { USER_DATA_TEST_SHARE } from './data/shard.ts'
 export {
   convertEpsilonToRho,
@@ -509,7 +509,7 @@ export {
 } from './protection/accountant.ts'
 export { hasDpOnOwnData, usesPublicSize } from './protection/own-data.ts'
 export { findDpSgd } from './protection/privacy.ts'
-export { countPublicTrainingExamples, roundDownCount } from './protection/public-size.ts'
+export { roundDownCount } from './protection/public-size.ts'
 export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'
 export { isLengthSetting, lengthSettings, refuseTwoLengths } from './settings/run-length.ts'
 export {
@@ -570,6 +570,7 @@ export {
   computePrivacyBudget,
   describePrivacyCaveats,
   hasPublicNoise,
+  type PrivacyBudget,
 } from './trainer/privacy-budget.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export { lacksLocalResults, toSharedEvent } from './trainer/shared-events.ts'

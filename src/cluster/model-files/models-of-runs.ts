@@ -22,6 +22,7 @@ import {
   listGraphTensors,
   listTensors,
   MODEL_VECTOR_NAME,
+  type PrivacyBudget,
   type Provenance,
   parseProvenance,
   pickLoraSettings,
@@ -62,12 +63,16 @@ export const toTrainedModel = (
 export function toModelWithProvenance(
   config: RunConfig,
   weights: Float32Array,
-  privacyBudget?: Provenance['privacy'] | null,
+  privacyBudget?: Pick<PrivacyBudget, 'rho' | 'isPublic'> | null,
   dataProvenance?: Provenance,
 ): TrainedModel {
   const { dataset, heldOutImages, parent } = config
   const privacy = privacyBudget
-    ? { rho: privacyBudget.rho, isPublic: privacyBudget.isPublic }
+    ? {
+        rho: privacyBudget.rho,
+        isPublic: privacyBudget.isPublic,
+        neighbors: 'add-or-remove' as const,
+      }
     : undefined
   return {
     ...toTrainedModel(config, weights),

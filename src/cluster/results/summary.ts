@@ -11,7 +11,7 @@ import {
   findPartnerKind,
   type MetricEvent,
   type PayloadByKind,
-  type Provenance,
+  type PrivacyBudget,
   type RefusedEvent,
   type RunConfig,
   reachesTarget,
@@ -158,7 +158,7 @@ export interface RunSummary {
    * With differential privacy: the budget spent so far, which is also written to the model's file,
    * and whether the noise follows from the public seed.
    */
-  privacy?: Provenance['privacy']
+  privacy?: Pick<PrivacyBudget, 'rho' | 'isPublic'>
   wallSeconds: number
   /** Sum over all workers, without the time for evaluations and for waiting between steps. */
   imagesPerSecond: number | null

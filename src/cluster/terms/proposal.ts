@@ -7,8 +7,7 @@ import {
   computeStatisticsRho,
   convertEpsilonToRho,
   convertRhoToEpsilon,
-  countBatchesPerPass,
-  countPublicTrainingExamples,
+  countDpPasses,
   findAlgorithm,
   findDifferentialPrivacy,
   findNoiseMultiplier,
@@ -20,17 +19,10 @@ import {
 import type { About } from '../coordinator/plan.ts'
 import { type DataKind, defaultTerms, isBudgetCharged, type Terms } from './terms.ts'
 
-/** A tab that would train, with the number of its examples. */
-export interface Owner {
-  about: About
-  exampleCount: number
-}
-
 export interface Proposal {
   secureAggregation: boolean
   /** The epsilon that every owner can still afford; undefined if none asks for DP. */
   targetEpsilon?: number
-  smallestCount: number
 }
 
 /** With less than this left, a run would learn nothing, so its owner is asked for more instead. */
@@ -49,10 +41,9 @@ export const canHideDevices = (tabs: readonly Pick<About, 'device'>[]): boolean 
 
 export function findStrictestTerms(
   kind: DataKind,
-  owners: readonly Owner[],
+  abouts: readonly About[],
   hasOtherDevices: boolean,
 ): Proposal {
-  const abouts = owners.map(({ about }) => about)
   const epsilons = abouts
     .map((about) => readTerms(about, kind))
     .filter(({ differentialPrivacy }) => differentialPrivacy)
@@ -60,7 +51,6 @@ export function findStrictestTerms(
   return {
     secureAggregation: canHideDevices(abouts),
     targetEpsilon: epsilons.length > 0 ? Math.min(...epsilons) : undefined,
-    smallestCount: Math.min(...owners.map(({ exampleCount }) => exampleCount)),
   }
 }
 
@@ -90,7 +80,7 @@ export const addDifferentialPrivacy = (
  */
 export function addProtection(
   choices: SettingValues,
-  { secureAggregation, targetEpsilon, smallestCount }: Proposal,
+  { secureAggregation, targetEpsilon }: Proposal,
   resolve: (choices: SettingValues) => { config: RunConfig; issues: readonly unknown[] },
 ): SettingValues {
   let protectedChoices = addDifferentialPrivacy(choices, targetEpsilon)
@@ -106,13 +96,8 @@ export function addProtection(
   const hasChosenNoise = 'privacy.noiseMultiplier' in choices
   if (targetEpsilon === undefined || hasChosenNoise || !findDifferentialPrivacy(config))
     return protectedChoices
-  const batchesPerPass = countBatchesPerPass(
-    countPublicTrainingExamples(smallestCount),
-    config.batchSize,
-  )
-  const passes = Math.ceil(config.steps / batchesPerPass)
   const statisticsRho = config.dataset === 'own-table' ? computeStatisticsRho(targetEpsilon) : 0
-  const noiseMultiplier = findNoiseMultiplier(targetEpsilon, passes, statisticsRho)
+  const noiseMultiplier = findNoiseMultiplier(targetEpsilon, countDpPasses(config), statisticsRho)
   return {
     ...protectedChoices,
     'privacy.noiseMultiplier': Math.min(noiseMultiplier, MAX_NOISE_MULTIPLIER),

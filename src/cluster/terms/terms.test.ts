@@ -205,10 +205,7 @@ describe('the proposal', () => {
   const images = { dataset: 'own', classNames: ['a', 'b'], workers: 3 }
   async function propose(pages, choices) {
     await world.settle()
-    const owners = [...pages[0].coordinator.getState().tabs.values()].map((about, rank) => ({
-      about,
-      exampleCount: 200 * (rank + 1),
-    }))
+    const owners = [...pages[0].coordinator.getState().tabs.values()]
     const proposal = findStrictestTerms('pictures', owners, true)
     return tryResolveConfig(addProtection(choices, proposal, tryResolveConfig)).config
   }
@@ -227,12 +224,12 @@ describe('the proposal', () => {
     })
   })
 
-  test('the strictest epsilon is met by the smallest owner', async () => {
+  test('the strictest epsilon decides the noise', async () => {
     const pages = await enterAll(['ada', 'ben', 'cy'])
     choose(pages[0], { differentialPrivacy: true, maxEpsilon: 8 })
     choose(pages[2], { differentialPrivacy: true, maxEpsilon: 4 })
-    // 200 examples are 192 in public, 153 of them train, and those fill 4 batches: 4 passes.
-    const config = await propose(pages, { ...images, steps: 16, batchSize: 32 })
+    // Each worker's 150 examples fill 4 batches, so these are 4 passes.
+    const config = await propose(pages, { ...images, trainImages: 450, steps: 16, batchSize: 32 })
     expect(config.privacy).toMatchObject(noisy().privacy)
   })
 })

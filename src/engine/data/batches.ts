@@ -56,6 +56,29 @@ export interface BatchPosition {
   epoch?: number
 }
 
+export interface BatchOptions {
+  batchSize: number
+  /**
+   * The run's batch size, if this worker has a smaller one. It decides the steps of an epoch.
+   */
+  nominalBatchSize?: number
+  augment: boolean
+  /** The largest shift of a random crop, in pixels. */
+  cropPadding?: number
+  paddingMode?: 'black' | 'reflection'
+  horizontalFlip?: 'random' | 'alternate' | 'none'
+  canFlip?: boolean
+  seed: number
+  worker: number
+  /** For text: the context length in tokens. */
+  context?: number
+  /**
+   * Set for a client in cross-device FL: the round in which it trains. A client keeps its last
+   * incomplete batch.
+   */
+  round?: number
+}
+
 /**
  * The mini-batches of one worker's shard. Each pass shuffles the examples and drops the last
  * incomplete batch. Images are optionally cropped at random and, unless that would change their
@@ -92,33 +115,7 @@ export class BatchStream implements BatchSource {
     private readonly shard: Examples,
     /** The lookup table from a stored byte to its normalized value, as in `StoredImages`. */
     normalizationTable: Float32Array,
-    private readonly options: {
-      batchSize: number
-      /**
-       * The run's batch size, if this worker has a smaller one. It decides the steps of an epoch.
-       */
-      nominalBatchSize?: number
-      augment: boolean
-      /** The largest shift of a random crop, in pixels. */
-      cropPadding?: number
-      paddingMode?: 'black' | 'reflection'
-      horizontalFlip?: 'random' | 'alternate' | 'none'
-      canFlip?: boolean
-      seed: number
-      worker: number
-      /** For text: the context length in tokens. */
-      context?: number
-      /**
-       * Set for a client in cross-device FL: the round in which it trains. A client keeps its last
-       * incomplete batch.
-       */
-      round?: number
-      /**
-       * Makes each pass use at most this many examples of the shard, and none of them twice,
-       * whatever the length of an epoch. The privacy accountant of DP-SGD relies on that.
-       */
-      examplesPerPass?: number
-    },
+    private readonly options: BatchOptions,
     /** The number of examples in an epoch. */
     epochSize = shard.labels.length,
   ) {
@@ -130,25 +127,18 @@ export class BatchStream implements BatchSource {
       worker,
       context: contextLength,
       round,
-      examplesPerPass,
     } = options
     const shardSize = shard.labels.length
     const isClient = round !== undefined
     const isText = Boolean(contextLength)
-    if (nominalBatchSize > epochSize && !isClient)
-      throw new LabError(
-        'batch',
-        `batchSize: got ${nominalBatchSize} but each worker holds ${epochSize} ${getExampleNoun({ kind: contextLength ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
-      )
+    if (!isClient) requireWholeBatch(options, epochSize)
     const toWholeBatches = isClient ? Math.ceil : Math.floor
     this.batchesPerEpoch = toWholeBatches(epochSize / nominalBatchSize)
     this.charactersPerLabel = contextLength
       ? countCharacters(shard.images) / shard.images.length
       : 1
-    this.batchesPerPass = examplesPerPass
-      ? countBatchesPerPass(examplesPerPass, batchSize)
-      : toWholeBatches(epochSize / batchSize)
-    const orderLength = examplesPerPass ? shardSize : Math.ceil(epochSize / shardSize) * shardSize
+    this.batchesPerPass = toWholeBatches(epochSize / batchSize)
+    const orderLength = Math.ceil(epochSize / shardSize) * shardSize
     this.order = Uint32Array.from({ length: orderLength }, (_, i) => i % shardSize)
     this.imagesPerStep = batchSize
     const streamKeys = isClient ? [worker, round] : [worker]
@@ -222,9 +212,9 @@ export class BatchStream implements BatchSource {
 
   take(): Batch {
     this.reshuffleIfExhausted()
-    const { batchSize, context: contextLength, examplesPerPass = this.order.length } = this.options
+    const { batchSize, context: contextLength } = this.options
     const exampleBytes = this.images.bytes.length / batchSize
-    const exampleCount = Math.min(batchSize, examplesPerPass - this.nextBatchIndex * batchSize)
+    const exampleCount = Math.min(batchSize, this.order.length - this.nextBatchIndex * batchSize)
     const bytes = this.images.bytes.subarray(0, exampleCount * exampleBytes)
     const labels = this.labels.subarray(0, exampleCount)
     // Every example of a run gets its own dropout seed. The counter is hashed, so that consecutive
@@ -271,23 +261,34 @@ export class BatchStream implements BatchSource {
 
   /** Draws the shift and the flip of each image in the batch. */
   private drawCrops(random: RandomSource, count: number): void {
-    const { batchSize, canFlip = true, cropPadding: maxShift = 4, paddingMode } = this.options
-    const fillFlag = paddingMode === 'reflection' ? REFLECT_FLAG : 0
     for (let i = 0; i < count; i++) {
-      const dy = random.integer(2 * maxShift + 1) - maxShift
-      const dx = random.integer(2 * maxShift + 1) - maxShift
-      const image = this.order[this.nextBatchIndex * batchSize + i]
-      const flip = this.flipParity
-        ? (this.flipParity[image] + this.passCount) % 2
-        : random.integer(2)
-      this.images.crops.set([dy, dx, (canFlip ? flip : 0) + fillFlag], i * VALUES_PER_CROP)
+      const image = this.order[this.nextBatchIndex * this.options.batchSize + i]
+      const flip = this.flipParity ? (this.flipParity[image] + this.passCount) % 2 : undefined
+      this.images.crops.set(drawCrop(random, this.options, flip), i * VALUES_PER_CROP)
     }
   }
 }
 
-/**
- * Returns the number of whole batches in a shard. A shard that is smaller than a batch counts as
- * one.
- */
-export const countBatchesPerPass = (exampleCount: number, batchSize: number): number =>
-  Math.max(1, Math.floor(exampleCount / batchSize))
+/** @param givenFlip 1 to flip the image, and 0 not to; by default that is drawn too */
+export function drawCrop(
+  random: RandomSource,
+  { canFlip = true, cropPadding: maxShift = 4, paddingMode }: BatchOptions,
+  givenFlip?: number,
+): number[] {
+  const dy = random.integer(2 * maxShift + 1) - maxShift
+  const dx = random.integer(2 * maxShift + 1) - maxShift
+  const flip = givenFlip ?? random.integer(2)
+  return [dy, dx, (canFlip ? flip : 0) + (paddingMode === 'reflection' ? REFLECT_FLAG : 0)]
+}
+
+/** @throws LabError `batch` if an epoch is smaller than one batch */
+export function requireWholeBatch(
+  { batchSize, nominalBatchSize = batchSize, context }: BatchOptions,
+  epochSize: number,
+): void {
+  if (nominalBatchSize > epochSize)
+    throw new LabError(
+      'batch',
+      `batchSize: got ${nominalBatchSize} but each worker holds ${epochSize} ${getExampleNoun({ kind: context ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
+    )
+}

@@ -39,7 +39,11 @@ const provenanceSchema = z
     split: splitSchema,
     heldOutImages: countSchema,
     /** The privacy cost so far, as in `PrivacyBudget`. Absent if the last run was not private. */
-    privacy: z.object({ rho: z.number().min(0), isPublic: z.boolean() }),
+    privacy: z.object({
+      rho: z.number().min(0),
+      isPublic: z.boolean(),
+      neighbors: z.literal('add-or-remove'),
+    }),
     /**
      * In a model's file: the model from which its run started. In a run's settings: the model that
      * this provenance describes.

@@ -88,6 +88,10 @@ export interface Batch {
    * For regression: the standardized target of each example, which takes the place of its label.
    */
   targets?: Float32Array
+  /**
+   * Set on a batch of DP-SGD that no example has drawn. It holds a stand-in, which must not count.
+   */
+  isEmpty?: boolean
   /** The seed of each example's dropout masks. Needed to train a model with dropout. */
   seeds?: Uint32Array
   /**

@@ -1,6 +1,10 @@
 /*
  * The privacy accountant: computes the epsilon of a run with Gaussian noise, by Gaussian
  * differential privacy. Its parameter mu is sqrt(number of releases) / noise multiplier.
+ *
+ * Neighboring data sets differ by one added or removed example (unbounded DP, as in Opacus). Every
+ * release must be a sum to which that example adds at most 1, in units of the clipping norm, while
+ * the terms of all others stay the same.
  */
 
 import erfc from '@stdlib/math-base-special-erfc'
@@ -23,6 +27,12 @@ export function findNoiseMultiplier(epsilon: number, passes: number, spentRho = 
 
 /** Returns the standard deviation of the noise that costs rho, if one example adds at most 1. */
 export const computeNoiseDeviation = (rho: number): number => 1 / Math.sqrt(2 * rho)
+
+/**
+ * Up to release 0.6.0, batches had a fixed size, so one example took the place of another. That
+ * moves a sum twice as far as was counted, and rho grows with the square.
+ */
+export const FIXED_BATCH_RHO_FACTOR = 4
 
 /** The share of the rho of a thresholding that pays for its delta, and buys no noise. */
 const RHO_SHARE_FOR_DELTA = 0.05

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigError } from '../settings/errors.ts'
+import { migrateProvenance, readPastConfig } from '../settings/migrate.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
+import { toStoredConfig } from '../settings/stored.ts'
 import type { MetricEvent } from '../trainer/events.ts'
 import { computePrivacyBudget, describePrivacyCaveats } from '../trainer/privacy-budget.ts'
 import {
@@ -70,8 +72,22 @@ describe('the statistics of a table', () => {
   test('count once in a run that continues a model', () => {
     const config = createConfig({ noise })
     const privacy = computePrivacyBudget(config, false, passes)
-    const continued = { ...config, parent: JSON.stringify({ privacy }) }
+    const continued = {
+      ...config,
+      parent: JSON.stringify({ privacy: { ...privacy, neighbors: 'add-or-remove' } }),
+    }
     expect(computePrivacyBudget(continued, false, [])?.rho).toBe(privacy?.rho)
+  })
+
+  test('of release 0.6.0 count four times, like its steps, in its runs and in its models', () => {
+    const stored = { ...createConfig({ noise }), version: 11, trainer: 10 }
+    const { rho = 0, epsilon } = computePrivacyBudget(readPastConfig(stored), false, passes) ?? {}
+    expect(epsilon).toBeCloseTo(9.06, 1)
+    const parent = JSON.stringify({ privacy: { rho: rho / 4, isPublic: false } })
+    const continued = readPastConfig({ ...stored, parent })
+    expect(computePrivacyBudget(continued, false, [])?.rho).toBe(rho)
+    expect(readPastConfig(toStoredConfig(continued))).toEqual(continued)
+    expect(migrateProvenance(migrateProvenance(parent))).toBe(continued.parent)
   })
 
   test('are named as not covered if they have no noise', () => {

@@ -15,9 +15,10 @@ import { truncateText } from '../base/errors.ts'
 import { getOwnIndices } from '../data/own-indices.ts'
 import { hasUnequalGroups, MIN_ALPHA } from '../data/partition.ts'
 import { findUserData, hasUnevenShards } from '../modalities/index.ts'
+import { FIXED_BATCH_RHO_FACTOR } from '../protection/accountant.ts'
 import { getAttackFactor } from '../protection/attacks.ts'
 import { hasDpOnOwnData } from '../protection/own-data.ts'
-import { findDifferentialPrivacy, isPrivacySwitch } from '../protection/privacy.ts'
+import { findDifferentialPrivacy, findDpSgd, isPrivacySwitch } from '../protection/privacy.ts'
 import { freezesBatchNorm } from './constraints/training.ts'
 import { ConfigError, createConfigIssue, type SettingNote } from './errors.ts'
 import { usesClientSampling } from './fields/clients.ts'
@@ -146,13 +147,19 @@ export function migrateSettingNames(names: readonly string[]): string[] {
 
 /**
  * Migrates a model's provenance, which is JSON. Its `split` says how the test examples were chosen.
- * Up to version 10, the user's own data was always drawn in groups of ten.
+ * Up to version 10, the user's own data was always drawn in groups of ten. Up to version 11, its
+ * privacy budget names no `neighbors`, and is too small.
  */
 export function migrateProvenance(json: string): string {
   try {
     const provenance = JSON.parse(json)
+    const { privacy } = provenance
+    if (privacy && !privacy.neighbors) {
+      const rho = FIXED_BATCH_RHO_FACTOR * privacy.rho
+      provenance.privacy = { ...privacy, rho, neighbors: 'add-or-remove' }
+    }
     const { drawVersion, pipelineVersion, ...split } = provenance.split ?? {}
-    if (pipelineVersion === undefined) return json
+    if (pipelineVersion === undefined) return JSON.stringify(provenance)
     const formerRules = { dirichletGroups: 'tens', testSplit: toTestSplit(pipelineVersion) }
     return JSON.stringify({ ...provenance, split: { ...split, ...formerRules } })
   } catch {
@@ -276,6 +283,8 @@ function findEarlierTrainer(
 ): RunConfig['earlierTrainer'] {
   if (stored ? differsFromTodaysTrainer(run, stored) : earlierTrainer === true) return true
   const isBeforeTrainer11 = version !== undefined && Number(trainer ?? 0) < 11
+  if (earlierTrainer === 'fixed-batches' || (isBeforeTrainer11 && findDpSgd(run)))
+    return 'fixed-batches'
   if (isBeforeTrainer11 && differsFromTrainer10(run)) return true
   const isBeforeTrainer10 = version !== undefined && trainer === undefined
   if (earlierTrainer === 'rounding' || (isBeforeTrainer10 && dependsOnRoundingOfTrainer9(run)))

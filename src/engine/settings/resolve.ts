@@ -43,7 +43,9 @@ export function resolveConfig(input: unknown, options?: ResolveOptions): Resolve
 export function parseRunConfig(input: unknown): RunConfig {
   const { config } = resolveConfig(input, { frontEnd: 'internal' })
   const earlierTrainer = isObject(input) && input.earlierTrainer
-  return earlierTrainer === true || earlierTrainer === 'rounding'
+  return earlierTrainer === true ||
+    earlierTrainer === 'rounding' ||
+    earlierTrainer === 'fixed-batches'
     ? { ...config, earlierTrainer }
     : config
 }

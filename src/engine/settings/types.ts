@@ -72,8 +72,6 @@ export type UserDataFacts = {
   | {
       modality: 'tabular'
       layout: TableLayout
-      /** The number of rows in the smallest table. */
-      minRows: number
       /** Whether secure aggregation is possible. It is not if a browser lacks Web Crypto. */
       canMask: boolean
     }

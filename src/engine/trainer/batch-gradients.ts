@@ -71,6 +71,7 @@ export class BatchGradients {
       await computeNoisyGradient(runner, parameters, batch, gradient, {
         clip: dpSgd.dpClipNorm,
         isNoiseOnly: step < this.noiseOnlyUntilStep,
+        expectedSize: batches.imagesPerStep,
         deviation: dpSgd.noiseMultiplier * dpSgd.dpClipNorm * noiseShare,
         random: randomness(step),
       })

@@ -14,8 +14,8 @@ import { clipped } from './gradient.ts'
  */
 
 /**
- * Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images; with
- * `isNoiseOnly`, the noise alone.
+ * Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ], where B is the expected size of a
+ * batch. With `isNoiseOnly`, the sum is left out.
  */
 export async function computeNoisyGradient(
   runner: ModelRunner,
@@ -27,9 +27,11 @@ export async function computeNoisyGradient(
     deviation: noiseStdDev,
     random,
     isNoiseOnly,
+    expectedSize,
   }: {
     clip: number
     isNoiseOnly?: boolean
+    expectedSize: number
     deviation: number
     random: Pick<RandomSource, 'uniform'>
   },
@@ -46,7 +48,7 @@ export async function computeNoisyGradient(
       )
       // One gradient is computed even if only noise is wanted, because the trainer reads a loss
       // after every step.
-      if (isNoiseOnly) break
+      if (isNoiseOnly || batch.isEmpty) break
       output.reduce('norm', norm)
       clippedSum.assign(addClipped, clippedSum, output, norm, clip)
     }
@@ -54,7 +56,7 @@ export async function computeNoisyGradient(
     output
       .write(noise)
       .add(1, clippedSum)
-      .scale(1 / count)
+      .scale(1 / expectedSize)
   } finally {
     for (const vector of [clippedSum, norm]) vector.dispose()
   }

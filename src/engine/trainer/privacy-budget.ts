@@ -5,8 +5,8 @@ import { sampleClients } from '../data/clients.ts'
 import { parseTableLayout } from '../data/layout.ts'
 import { parseProvenance } from '../data/provenance.ts'
 import { getDataTraits } from '../modalities/data-traits.ts'
-import { convertRhoToEpsilon } from '../protection/accountant.ts'
-import { findDifferentialPrivacy } from '../protection/privacy.ts'
+import { convertRhoToEpsilon, FIXED_BATCH_RHO_FACTOR } from '../protection/accountant.ts'
+import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { usesClientSampling } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { MetricEvent } from './events.ts'
@@ -33,8 +33,8 @@ export const hasPublicNoise = (config: RunConfig, isSimulated: boolean): boolean
 /**
  * Returns an upper bound on what a run has revealed about any example; null without noise.
  *
- * Each example is in at most one batch of each pass over its shard. Amplification by sampling does
- * not apply, because the order of the batches follows from the run's seed, which all workers know.
+ * Each example is in one batch of each pass over its shard. Amplification by sampling does not
+ * apply, because that batch follows from the run's seed, which all workers know.
  * With simulated clients, the bound is about a whole client, and follows from the client that has
  * taken part most often.
  * @param events at least the last step of each worker
@@ -48,11 +48,12 @@ export function computePrivacyBudget(
   if (!noiseMultiplier) return null
   // The parent is the trained model from which the run began. The run has the parent's layout, so
   // the parent's budget includes the statistics of a table.
-  const earlierBudget =
-    parseProvenance(config.parent)?.privacy ?? parseTableLayout(config.table)?.noise
-  const rho =
-    (earlierBudget?.rho ?? 0) +
-    countMaxUses(events, config) / (2 * noiseMultiplier * noiseMultiplier)
+  const parentBudget = parseProvenance(config.parent)?.privacy
+  const statisticsBudget = parentBudget ? undefined : parseTableLayout(config.table)?.noise
+  const earlierBudget = parentBudget ?? statisticsBudget
+  const trainingRho = countMaxUses(events, config) / (2 * noiseMultiplier * noiseMultiplier)
+  const factor = config.earlierTrainer && findDpSgd(config) ? FIXED_BATCH_RHO_FACTOR : 1
+  const rho = (parentBudget?.rho ?? 0) + factor * ((statisticsBudget?.rho ?? 0) + trainingRho)
   return {
     rho,
     epsilon: convertRhoToEpsilon(rho),

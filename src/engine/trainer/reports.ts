@@ -46,7 +46,6 @@ export class MetricReporter {
     // With DP-SGD, the privacy budget is computed from `epoch`, so it must count every batch. A
     // worker that was cut off and trained on alone has used more batches than the run has steps.
     const batchesUsed = Math.max(step + 1, findDpSgd(config) ? (batches.takenCount ?? 0) : 0)
-    const dpBatchesPerPass = findDpSgd(config) && batches.batchesPerPass
     // `waitedFor` is the rank of the worker whose message ended the last wait, or null.
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
@@ -54,7 +53,7 @@ export class MetricReporter {
         type: 'step',
         rank: worker,
         step: step + 1,
-        epoch: batchesUsed / (dpBatchesPerPass || batches.batchesPerEpoch),
+        epoch: batchesUsed / batches.batchesPerEpoch,
         // Differential privacy hides the loss, which depends on the protected examples. For text,
         // the loss is per character.
         loss: findDifferentialPrivacy(config) ? Number.NaN : loss / batches.charactersPerLabel,

@@ -7,13 +7,14 @@ import { findAlgorithm } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { BatchStream } from '../data/batches.ts'
 import { ClientBatches } from '../data/clients.ts'
+import { DpBatches } from '../data/dp-batches.ts'
 import { type Examples, selectExamples } from '../data/shard.ts'
 import { getModality, hasUnevenShards } from '../modalities/index.ts'
 import type { Model } from '../models/types.ts'
 import { computePatchMoments } from '../models/whitening.ts'
 import { applyLabelAttack } from '../protection/attacks.ts'
 import { insertCanary } from '../protection/canary.ts'
-import { findDpSgd, mayShardsDifferInSize } from '../protection/privacy.ts'
+import { findDpSgd } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
@@ -65,8 +66,9 @@ export class WorkerBatches {
       applyLabelAttack(config, worker, data.shard, data.classes),
     )
     this.previewIndices = sampleBalanced(data.test.labels, STRIP_IMAGES, config.seed)
-    const exampleCount = data.publicSize ?? this.shard.labels.length
-    this.weight = weighsWorkers(config) && !data.clients ? exampleCount / data.shardSize : undefined
+    // With DP-SGD, a larger shard counts more through its larger batches, and its size stays secret.
+    const isWeighted = weighsWorkers(config) && !data.clients && !findDpSgd(config)
+    this.weight = isWeighted ? this.shard.labels.length / data.shardSize : undefined
     this.batchOptions = {
       ...config,
       worker,
@@ -77,8 +79,6 @@ export class WorkerBatches {
       canFlip: config.horizontalFlip !== 'none' && data.canFlip,
       /** Only a text model predicts at several positions, and this is its context length. */
       context: contextLength > 1 ? contextLength : undefined,
-      examplesPerPass:
-        findDpSgd(config) && mayShardsDifferInSize(config) ? exampleCount : undefined,
     }
   }
 
@@ -104,7 +104,9 @@ export class WorkerBatches {
         },
       }
     }
-    const batches = createStream(config.seed)
+    const batches = findDpSgd(config)
+      ? new DpBatches(this.shard, data.table, batchOptions, data.shardSize)
+      : createStream(config.seed)
     if (savedBatchState) batches.restore(savedBatchState)
     return { ...commonOptions, batches }
   }

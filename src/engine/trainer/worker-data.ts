@@ -19,11 +19,6 @@ export interface WorkerData extends DataShape {
   clients?: ClientShards
   /** Number of images in an epoch, which is the same for all workers. */
   shardSize: number
-  /**
-   * With differential privacy on own data: the rounded number of training examples, which stands
-   * for the exact one in everything that others can see.
-   */
-  publicSize?: number
   test: Examples
   /** For regression: the standard deviation by which the targets were divided. */
   targetDeviation?: number

@@ -244,7 +244,6 @@ function findTableFlags(
     modality: 'tabular',
     layout,
     ownerCount: workers,
-    minRows: layout.rows,
     canMask: true,
   } as const
   const fixedChoices = parseChoices({

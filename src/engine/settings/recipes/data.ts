@@ -11,6 +11,7 @@ import { getModality, modalities, usesBackbone } from '../../modalities/index.ts
 import { isText } from '../../modalities/text-runs.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { findDifferentialPrivacy, hasSecureAggregation } from '../../protection/privacy.ts'
+import { roundDownCount } from '../../protection/public-size.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { canStartFromCifarWeights, listModelsForData } from '../fields/model.ts'
 import type { SettingsLayer } from '../layers.ts'
@@ -47,11 +48,13 @@ export function suggestForData(input: StageInput): StageLayers {
     !('workers' in layerValues) && data.ownerCount > 0 && data.ownerCount <= MAX_WORKERS
   const workers = hasWorkerPerOwner ? data.ownerCount : run.workers
   if (data.modality === 'tabular') return [...layers, ...suggestForTables(data, workers, input)]
+  // The noise of DP-SGD is scaled by the size of an epoch, which must not give the exact count away.
+  const count = findDifferentialPrivacy(run) ? roundDownCount(data.count) : data.count
   const userDataLayer = createDatasetLayer({
     dataset,
     classNames: data.classNames,
     workers,
-    trainImages: countEpochExamples(data.count, workers, run.batchSize, data.hasTestSet),
+    trainImages: countEpochExamples(count, workers, run.batchSize, data.hasTestSet),
   })
   return [...layers, userDataLayer]
 }
@@ -97,7 +100,6 @@ function suggestForTables(
   const trainImages = countEpochExamples(layout.rows, workers, batchSize)
   const stepsFromEpochs = Math.round(run.epochs * Math.floor(trainImages / workers / batchSize))
   const chosenSteps = stepsFromEpochs || ('steps' in layerValues ? run.steps : undefined)
-  const smallestShardRows = Math.min(data.minRows, layout.rows / workers)
   const hasChosenPrivacy = 'privacy.id' in layerValues || 'secureAggregation' in layerValues
   // Secure aggregation works with pairwise masks, which need Web Crypto (`canMask`).
   const usesSecureAggregation =
@@ -110,8 +112,10 @@ function suggestForTables(
       ...(run.model === 'mlp-ple' &&
         buildTableMlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),
       ...(findDifferentialPrivacy(run) &&
-        buildTableDpRecipe(layout, smallestShardRows, {
+        buildTableDpRecipe(layout, {
           steps: chosenSteps,
+          trainImages,
+          workers,
           batchSize,
           targetEpsilon,
         })),

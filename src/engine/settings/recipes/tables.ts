@@ -3,11 +3,10 @@
  * so that both train the same model.
  */
 
-import { countBatchesPerPass } from '../../data/batches.ts'
+import { countDpPasses } from '../../data/dp-batches.ts'
 import type { TableLayout } from '../../data/layout.ts'
 import { convertEpsilonToRho, findNoiseMultiplier } from '../../protection/accountant.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
-import { countPublicTrainingExamples } from '../../protection/public-size.ts'
 import type { RunConfigInput } from '../fields/index.ts'
 import { countEpochExamples, countTrainingExamples } from './epoch.ts'
 
@@ -108,21 +107,23 @@ export const computeStatisticsRho = (targetEpsilon = DEFAULT_EPSILON): number =>
 
 /**
  * Returns what DP-SGD changes in `buildTableRecipe`: few passes, and a noise multiplier with which
- * the smallest table reaches the target epsilon, together with the statistics in the layout.
+ * the run reaches the target epsilon, together with the statistics in the layout.
  */
 export function buildTableDpRecipe(
   { rows, noise }: TableLayout,
-  smallestTableRows: number,
-  choices: { steps?: number; batchSize: number; targetEpsilon?: number },
+  choices: {
+    steps?: number
+    trainImages: number
+    workers: number
+    batchSize: number
+    targetEpsilon?: number
+  },
 ) {
   const {
     steps = countTrainingExamples(rows) < MANY_ROWS ? 100 : 300,
-    batchSize,
     targetEpsilon = DEFAULT_EPSILON,
   } = choices
-  const passes = Math.ceil(
-    steps / countBatchesPerPass(countPublicTrainingExamples(smallestTableRows), batchSize),
-  )
+  const passes = countDpPasses({ ...choices, steps })
   const noiseMultiplier = Math.min(
     MAX_NOISE_MULTIPLIER,
     findNoiseMultiplier(targetEpsilon, passes, noise?.rho),

@@ -98,6 +98,7 @@ async function computeObservedGradient(
           gradient,
           {
             clip: dpClipNorm,
+            expectedSize: 1,
             deviation: dpClipNorm * noiseMultiplier,
             random: secretStream(),
           },

@@ -18,7 +18,6 @@ import {
   backbone,
   buildNormalizationTable,
   countExamplesByClass,
-  countPublicTrainingExamples,
   createInMemoryClients,
   type Examples,
   findUserData,
@@ -26,12 +25,9 @@ import {
   getModality,
   hasDpOnOwnData,
   LabError,
-  type RunConfig,
   resolveInputFormat,
   resolveRawDataFormat,
-  roundDownCount,
   sum,
-  usesPublicSize,
   type WorkerData,
 } from '../../../engine/index.ts'
 import { countImagesToEmbed } from '../embeddings/duration.ts'
@@ -84,10 +80,6 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
     table: buildNormalizationTable(format),
     shard,
     shardSize: Math.floor(config.trainImages / config.workers),
-    publicSize:
-      examples && usesPublicSize(splitSettings)
-        ? countPublicSize(config, examples, shard)
-        : undefined,
     test,
     hasOwnTestSet: true,
     ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
@@ -99,13 +91,6 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
      */
     shown: findUserData(config)?.showsExamples ? undefined : null,
   })
-}
-
-/** Returns the rounded number of training examples, which is never more than the shard has. */
-function countPublicSize(config: RunConfig, examples: Examples, shard: Examples): number {
-  return examples.isTest || config.heldOutImages > 0
-    ? roundDownCount(shard.labels.length)
-    : countPublicTrainingExamples(examples.labels.length)
 }
 
 /**

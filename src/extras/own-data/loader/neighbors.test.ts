@@ -196,13 +196,12 @@ it('a shard that is smaller than a batch does not show its exact size in the noi
   expect(without.modelFile === withIt.modelFile).toBe(true)
 })
 
-it('only the checkpoint of an earlier release keeps its split by class and its exact size', async () => {
+it('only the checkpoint of an earlier release keeps its split by class', async () => {
   const config = readPastConfig({ ...imageConfig, version: 10 })
   const { load } = openOwnData({ config, backend: simd, userExamples: [images] }, {})
   const expectedIdentity = { count: 40, fingerprint: computeExamplesFingerprint(images) }
   const continued = await load({ config, worker: 0, expectedIdentity })
   const { test } = splitExamples(images, { ...config, privacy: { id: 'none' } }, 0)
-  expect([continued.test.labels, continued.publicSize]).toEqual([test.labels, undefined])
+  expect(continued.test.labels).toEqual(test.labels)
   expect(Buffer.compare(continued.test.images, test.images)).toBe(0)
-  expect((await load({ config, worker: 0 })).publicSize).toBe(32)
 })

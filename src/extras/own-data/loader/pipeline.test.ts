@@ -4,8 +4,8 @@
 import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { listClassNotes, simulate, toTrainedModel } from '../../../cluster/index.ts'
+import { DpBatches } from '../../../engine/data/dp-batches.ts'
 import {
-  BatchStream,
   chooseBackend,
   computeMean,
   openBackend,
@@ -167,20 +167,23 @@ describe('differential privacy', () => {
   // Epsilon at delta 1e-5 is from dp-accounting's PLDAccountant, for a GaussianDpEvent(3) that is
   // composed so many times, and a GaussianDpEvent(1 / sqrt(2 × 0.21)) for the statistics.
   it.each([
-    { sizes: [200, 64, 120], uses: 14, epsilon: 6.52507 },
-    { sizes: [200, 15, 120], uses: 40, epsilon: 11.28504 },
+    { sizes: [200, 64, 120], batchesPerPass: 3, uses: 14, epsilon: 6.52507 },
+    { sizes: [200, 15, 120], batchesPerPass: 1, uses: 40, epsilon: 11.28504 },
   ])(
     'counts how often a row is really used, with tables of $sizes',
-    async ({ sizes, uses, epsilon }) => {
-      const take = vi.spyOn(BatchStream.prototype, 'take')
+    async ({ sizes, batchesPerPass, uses, epsilon }) => {
+      const take = vi.spyOn(DpBatches.prototype, 'take')
       onTestFinished(() => take.mockRestore())
       const { summary } = await train(await owners((a) => a, sizes), {
         steps: 40,
         batchSize: 16,
+        trainImages: sizes.length * batchesPerPass * 16,
         privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier: 3 },
         repeatableNoise: true,
       })
-      const batches: number[][] = take.mock.results.map(({ value }) => [...value.targets])
+      const batches: number[][] = take.mock.results.map(({ value }) =>
+        value.isEmpty ? [] : [...value.targets],
+      )
       expect(batches.every((targets) => new Set(targets).size === targets.length)).toBe(true)
       const counts = new Map<number, number>()
       for (const target of batches.flat()) counts.set(target, (counts.get(target) ?? 0) + 1)

@@ -47,7 +47,6 @@ it.each(neighboringFlats)(
     const file = new TextDecoder().decode(writeSafetensors(model))
     expect(file).toContain('harbor')
     expect(file).not.toContain(secret)
-    expect(model.layout?.rows).toBe(3 * 384)
     expect(model.layout?.columns.map(({ name }) => name)).toEqual([
       'area',
       'district',

@@ -149,10 +149,18 @@ export async function configureUserDataRun(
   }
 }
 
-/** A layout that was measured with noise replaces the one that stored settings may have. */
+/**
+ * With differential privacy, the exact number of examples must not decide the size of an epoch. A
+ * layout that was measured with noise replaces the one that stored settings may have.
+ */
 function resolveWithData(data: UserDataFacts, settings: object, options: ResolveOptions) {
-  if (data.modality !== 'tabular' || !data.layout.noise)
-    return resolveConfig(settings, { ...options, data })
+  if (data.modality !== 'tabular' || !data.layout.noise) {
+    const resolved = resolveConfig(settings, { ...options, data })
+    const { trainImages, ...detectedValues } = options.detectedValues ?? {}
+    return trainImages !== undefined && findDifferentialPrivacy(resolved.config)
+      ? resolveConfig(settings, { ...options, data, detectedValues })
+      : resolved
+  }
   const { table: _, ...otherSettings } = settings as { table?: unknown }
   const detectedValues = { ...options.detectedValues, table: JSON.stringify(data.layout) }
   return resolveConfig(otherSettings, { ...options, data, detectedValues })

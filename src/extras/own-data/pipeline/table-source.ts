@@ -16,7 +16,6 @@ import {
   type ResolveOptions,
   type RunConfig,
   randomStream,
-  roundDownCount,
   secretStream,
   sum,
   type TableLayout,
@@ -36,7 +35,7 @@ import {
   selectLabeledRows,
 } from '../tables/sums.ts'
 import { createNameLookup, type OptionNames, type Table, toNameKey } from '../tables/table.ts'
-import { type ExamplePool, partitionExamples } from './partition-examples.ts'
+import type { ExamplePool } from './partition-examples.ts'
 import type { UserDataSource } from './prepare.ts'
 
 export type TableSource = Extract<UserDataSource, { modality: 'tabular' }> & {
@@ -124,11 +123,7 @@ export function createTableSource(
   }
   const measureWithNoise = (config: RunConfig, resolveOptions: ResolveOptions) => {
     const noisy = agreeOnLayoutLocally(participatingTables, columnChoice, config, resolveOptions)
-    const noisyConfig = { ...config, table: JSON.stringify(noisy.layout) }
-    // The noise of training is planned for the smallest shard, which depends on the partition.
-    const { shards } = partitionExamples(load(noisyConfig), noisyConfig)
-    const minRows = roundDownCount(Math.min(...shards.map(({ labels }) => labels.length)))
-    return { layout: noisy.layout, minRows, notes: noisy.notes }
+    return { layout: noisy.layout, notes: noisy.notes }
   }
   return {
     modality: 'tabular',
@@ -136,7 +131,6 @@ export function createTableSource(
     tables: participatingTables,
     notes,
     ownerCount,
-    minRows: Math.min(...tables.map(({ rows }) => rows)),
     // The masks of secure aggregation need WebCrypto.
     canMask: globalThis.crypto.subtle !== undefined,
     load,
@@ -211,8 +205,7 @@ export function agreeOnLayoutLocally(
   const members = match.members.map((position) => tables[position])
   if (!hasNoise) {
     const sums = addTableSums(members.map((table) => computeTableSums(table, selection)))
-    const minRows = Math.min(...members.map(({ rows }) => rows))
-    return { match, members, layout: buildTableLayout(selection, sums), minRows, notes: [] }
+    return { match, members, layout: buildTableLayout(selection, sums), notes: [] }
   }
   const isPublic = isSimulated && config.repeatableNoise
   const owners = members.map((table, rank) => ({
@@ -220,5 +213,9 @@ export function agreeOnLayoutLocally(
     random: isPublic ? randomStream(config.seed, 'table statistics', rank) : secretStream(),
   }))
   const noise = { rho: computeStatisticsRho(targetEpsilon), isPublic }
-  return { match, members, ...askLocalOwners(measureNoisyLayout(selection, noise), owners) }
+  return {
+    match,
+    members,
+    ...askLocalOwners(measureNoisyLayout(selection, noise, owners.length), owners),
+  }
 }

@@ -45,23 +45,13 @@ export function proposeForRoom(
     if (!published || published.busy) return []
     // What this tab's user has just chosen may still be on its way to the host.
     const about = self ? { ...published, ...coordinator.terms.getState() } : published
-    const exampleCount = countExamples(about, kind)
-    return exampleCount >= MIN_EXAMPLES ? [{ about, exampleCount }] : []
+    return countExamples(about, kind) >= MIN_EXAMPLES ? [about] : []
   })
   return findStrictestTerms(kind, owners, coordinator.terms.hasOtherDevicesInRoom)
 }
 
 /** A simulation sends nothing, but its model may be passed on, so it gets the DP of the terms. */
-export function proposeForSimulation(
-  { room, coordinator }: Tab,
-  kind: DataKind,
-  workerCount: number,
-): Proposal {
+export function proposeForSimulation({ coordinator }: Tab, kind: DataKind): Proposal {
   const { differentialPrivacy, maxEpsilon } = coordinator.terms.get(kind)
-  const about = coordinator.getState().tabs.get(room.selfId)
-  return {
-    secureAggregation: false,
-    targetEpsilon: differentialPrivacy ? maxEpsilon : undefined,
-    smallestCount: Math.floor((about ? countExamples(about, kind) : 0) / workerCount),
-  }
+  return { secureAggregation: false, targetEpsilon: differentialPrivacy ? maxEpsilon : undefined }
 }

@@ -3,7 +3,14 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { freshWorld } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
-import { parseTableLayout, type ResolveOptions, randomStream } from '../../../engine/index.ts'
+import {
+  convertRhoToEpsilon,
+  countDpPasses,
+  findDifferentialPrivacy,
+  parseTableLayout,
+  type ResolveOptions,
+  randomStream,
+} from '../../../engine/index.ts'
 import { Exchange } from '../../../p2p/index.ts'
 import type { Table } from '../tables/table.ts'
 import { addRows, generateFlats, neighboringFlats } from '../tables/tables.fixture.ts'
@@ -84,10 +91,13 @@ it('states the cost of a request, and plans the run with it for a tab without a 
   const room = await openRoom([...towns, null])
   const config = await room.configure({ differentialPrivacy: true }, { targetEpsilon: 2 })
   const layout = parseTableLayout(config.table)
-  expect(layout).toMatchObject({ rows: 3 * 384, noise: { rho: 0.063, isPublic: false } })
+  expect(layout).toMatchObject({ noise: { rho: 0.063, isPublic: false } })
   expect(room.readMessages()).toContain('"rho":0.063')
-  // Each table has 4 batches in a pass, so 100 steps are 25 passes. Epsilon 2 is a rho of 0.1258.
-  expect(config.privacy).toMatchObject({ noiseMultiplier: 14.2 })
+  const { noiseMultiplier = 0 } = findDifferentialPrivacy(config) ?? {}
+  const trainingRho = countDpPasses(config) / (2 * noiseMultiplier ** 2)
+  expect(convertRhoToEpsilon(0.063 + trainingRho)).toSatisfy(
+    (epsilon) => epsilon > 1.9 && epsilon <= 2,
+  )
 })
 
 it('does not cross-validate for a request that promises noise', async () => {

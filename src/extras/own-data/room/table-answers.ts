@@ -67,7 +67,7 @@ async function agreeWithNoise(
   { channel, owners, selection }: Participants,
 ): Promise<AgreedLayout> {
   const owner = table && { table, random: secretStream() }
-  const survey = measureNoisyLayout(selection, { rho, isPublic: false })
+  const survey = measureNoisyLayout(selection, { rho, isPublic: false }, owners.length)
   let step = survey.next()
   while (!step.done) {
     const question = step.value
@@ -99,7 +99,6 @@ async function agreeExactly(
   const sums = await channel.addSums(computeTableSums(table ?? EMPTY_TABLE, selection))
   return {
     layout: buildTableLayout(selection, sums),
-    minRows: Math.min(...outlines.map(({ outline }) => outline.rows)),
     notes: outlines.length > 1 ? auditSpellings(outlines, selection) : [],
   }
 }

@@ -167,12 +167,11 @@ export class TableSums {
     const options = { targetEpsilon, ...givenOptions }
     const { match, isMasked } = this.tables
     const rho = chooseRho(resolvePrivacy(settings, options), options.targetEpsilon)
-    return this.withAgreedLayout(rho, async ({ layout, minRows, notes }, requestHash) => {
+    return this.withAgreedLayout(rho, async ({ layout, notes }, requestHash) => {
       const facts = {
         modality: 'tabular',
         layout,
         ownerCount: match?.members.length ?? 0,
-        minRows,
         canMask: isMasked,
       } as const
       const run = await configureUserDataRun(facts, settings, options, ({ table, seed }) =>

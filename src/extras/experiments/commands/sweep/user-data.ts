@@ -13,6 +13,7 @@ import {
   parseTableLayout,
   type RunConfig,
   resolveOwnImageFormat,
+  roundDownCount,
 } from '../../../../engine/index.ts'
 import { type Draft, parseDraftChoices, toDraft, toFlag } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
@@ -98,7 +99,10 @@ export async function attachUserData(sweep: SweepFile): Promise<SweepFile> {
     },
     addNoisyLayout(config, options) {
       const noisyData = measureForPrivateRun(source, config, options)
-      return noisyData && { ...options, data: noisyData }
+      if (!noisyData || source.modality !== 'tabular') return null
+      // Settings follow from the number of rows, and noise in it would give each plan other keys.
+      const layout = { ...noisyData.layout, rows: roundDownCount(source.layout.rows) }
+      return { ...options, data: { ...noisyData, layout } }
     },
     examplesHash,
     hashExamples: (config) => hashExamples(source, config),

@@ -141,7 +141,7 @@ export async function agreeOnLayout(
   isSimulated: boolean,
 ): Promise<TableLayout> {
   const { layout, notes } = isSimulated
-    ? agreeOnSimulatedLayout(config, proposeForSimulation(tab, 'table', 1).targetEpsilon)
+    ? agreeOnSimulatedLayout(config, proposeForSimulation(tab, 'table').targetEpsilon)
     : await getTableSums(tab).agreeOnLayout(config)
   for (const note of notes) addToLog('warning', note)
   return layout
@@ -167,7 +167,7 @@ export async function configureTables(
   const tableSums = getTableSums(tab)
   const { match, choice, isSimulated } = useNextTables.getState()
   const settings = model ? { model } : {}
-  const { targetEpsilon } = proposeForSimulation(tab, 'table', 1)
+  const { targetEpsilon } = proposeForSimulation(tab, 'table')
   const localTables = isSimulated && match && getWorkerTables(match.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })
   try {

@@ -37,9 +37,7 @@ export function protectLaunch(
     : (values: SettingValues) => tryResolveConfig(values, { frontEnd: 'internal' })
 
   const original = resolve(choices).config
-  const proposal = simulated
-    ? proposeForSimulation(tab, kind, original.workers)
-    : proposeForRoom(tab, kind)
+  const proposal = simulated ? proposeForSimulation(tab, kind) : proposeForRoom(tab, kind)
   const protectedChoices = addProtection(choices, proposal, resolve)
   if (protectedChoices === choices) return config
   const protectedConfig = resolve(protectedChoices).config

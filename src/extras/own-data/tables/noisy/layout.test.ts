@@ -63,7 +63,7 @@ it('adds enough noise for the most extreme row, over all columns and steps toget
   const choice = { label: 'rent', ignored: ['district', 'dear'] }
   const { selection } = matchTables([{ name: 'Ada', outline: getTableSchema(table) }], choice)
   if (!selection) throw new Error('the flats have nothing to predict')
-  const survey = measureNoisyLayout(selection, { rho, isPublic: true })
+  const survey = measureNoisyLayout(selection, { rho, isPublic: true }, 1)
   const createOwner = (table: Table, seed: number) => ({ table, random: randomStream(seed, 'x') })
   const seeds = [...Array(400).keys()]
   // The cost of a Gaussian release is (shift of its mean)² / (2 variance). Both are measured.

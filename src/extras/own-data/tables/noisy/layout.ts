@@ -5,7 +5,6 @@
  * a range or add a category, but cannot change how much one row adds, or how much noise it gets.
  */
 
-import { z } from 'zod'
 import {
   type ColumnLayout,
   computeNoiseDeviation,
@@ -14,26 +13,22 @@ import {
   LabError,
   MAX_FEATURES,
   MIN_EXAMPLES,
-  roundDownCount,
-  sum,
   type TableLayout,
 } from '../../../../engine/index.ts'
 import type { ColumnSelection, SelectedColumn } from '../match-tables.ts'
 import { roundToDigits, selectLabeledRows } from '../sums.ts'
-import { createNameLookup, MAX_TABLE_ROWS } from '../table.ts'
+import { createNameLookup } from '../table.ts'
 import {
   type CategoricalColumn,
   countCategories,
   findCategoryThreshold,
   selectCategories,
 } from './categories.ts'
-import { addWithNoise, gatherAnswers, type Owner, type Survey } from './questions.ts'
+import { addWithNoise, type Owner, type Survey } from './questions.ts'
 import { measureScales, type NumericColumn } from './scales.ts'
 
 export interface AgreedLayout {
   layout: TableLayout
-  /** the rows of the smallest table; rounded down with differential privacy */
-  minRows: number
   /** sentences for the user on what was left out or is doubtful */
   notes: string[]
 }
@@ -54,6 +49,7 @@ type PlannedColumn = CategoricalColumn | NumericColumn
 export function* measureNoisyLayout(
   selection: ColumnSelection,
   noise: NonNullable<TableLayout['noise']>,
+  ownerCount: number,
 ): Survey<AgreedLayout> {
   const labelShare = LABEL_SHARES[selection.label.kind]
   const featureShare = (1 - ROW_COUNT_SHARE - labelShare) / selection.columns.length
@@ -64,8 +60,8 @@ export function* measureNoisyLayout(
   for (const [i, column] of categorical.entries()) column.categories = categoryLists[i]
   if (label.kind === 'category' && label.categories.length < 2) throw createLabelError(label)
 
-  const { columns: measuredColumns, sizes } = yield* restrictToLabeledRows(
-    measureColumns([label, ...features], ROW_COUNT_SHARE * noise.rho),
+  const { columns: measuredColumns, rows } = yield* restrictToLabeledRows(
+    measureColumns([label, ...features], ROW_COUNT_SHARE * noise.rho, ownerCount),
     label,
   )
   const findMeasured = createNameLookup(measuredColumns)
@@ -87,13 +83,12 @@ export function* measureNoisyLayout(
   return {
     layout: {
       ...(version && { version }),
-      rows: sum(sizes),
+      rows,
       label: labelLayout,
       columns,
       ...(missing && { missing }),
       noise,
     },
-    minRows: Math.min(...sizes),
     notes: describeOmissions(label, hiddenNames),
   }
 }
@@ -113,20 +108,12 @@ function* restrictToLabeledRows<Result>(
   return step.value
 }
 
-/** Returns each owner's rounded size, and the columns that stand out from the noise. */
+/** Returns the noisy number of rows, and the columns that stand out from the noise. */
 function* measureColumns(
   columns: readonly (PlannedColumn & SelectedColumn)[],
   rowCountRho: number,
-): Survey<{ sizes: number[]; columns: ColumnLayout[] }> {
-  // A worker's rounded size is public in a run with differential privacy, whose passes it decides.
-  const sizes = yield* gatherAnswers(z.int().min(0).max(MAX_TABLE_ROWS), ({ table }) =>
-    table.rows < MIN_EXAMPLES ? 0 : roundDownCount(table.rows),
-  )
-  if (sizes.includes(0))
-    throw new LabError(
-      'dataset',
-      `With differential privacy, a table has fewer than ${MIN_EXAMPLES} rows with something to predict, and each table needs so many. Rare classes do not count.`,
-    )
+  ownerCount: number,
+): Survey<{ rows: number; columns: ColumnLayout[] }> {
   const categorical = columns
     .filter((column) => column.kind === 'category')
     .filter(({ categories }) => categories.length > 1)
@@ -134,8 +121,7 @@ function* measureColumns(
     { length: 1, deviation: computeNoiseDeviation(rowCountRho), compute: ({ rows }) => [rows] },
     ...categorical.map((column) => countCategories(column, column.categories)),
   ])
-  // Rounding takes away less than a fifth of a size.
-  const rows = Math.max(sum(sizes), Math.min(1.25 * sum(sizes), noisyRows))
+  const rows = Math.max(MIN_EXAMPLES * ownerCount, noisyRows)
   const categoricalLayouts = categorical.map(({ name, kind, categories }, i) => ({
     name,
     kind,
@@ -145,8 +131,8 @@ function* measureColumns(
     ),
   }))
   const numeric = columns.filter((column) => column.kind !== 'category')
-  const numericLayouts = yield* measureScales(numeric, rows, sizes.length)
-  return { sizes, columns: [...categoricalLayouts, ...numericLayouts] }
+  const numericLayouts = yield* measureScales(numeric, rows, ownerCount)
+  return { rows, columns: [...categoricalLayouts, ...numericLayouts] }
 }
 
 const createLabelError = (label: PlannedColumn) =>
