@@ -230,6 +230,12 @@ export { type RangeReadable, unpackZip, type ZippedFile } from './data/zip.ts'
 
 // Modalities: what follows from learning images, text or tables.
 
+export {
+  canSplitAnew,
+  findContentSplit,
+  findParentOnSameData,
+  hasFormerSplit,
+} from './modalities/content-split.ts'
 export { getDataTraits } from './modalities/data-traits.ts'
 export { describeMissingClasses } from './modalities/images.ts'
 export {

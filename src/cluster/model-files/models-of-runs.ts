@@ -9,6 +9,8 @@ import {
   buildBaseModel,
   computeProduct,
   copyToLayout,
+  findContentSplit,
+  findUserData,
   hasDpOnOwnData,
   hasGroups,
   IMPORT_LIMITS,
@@ -79,6 +81,7 @@ export function toModelWithProvenance(
     provenance: {
       dataset,
       heldOutImages,
+      ...(findUserData(config) && { contentSplit: findContentSplit(config) }),
       // A fingerprint would reveal an example to whoever knows the others.
       ...(!hasDpOnOwnData(config) && dataProvenance),
       privacy,

@@ -40,6 +40,11 @@ export interface Examples {
    */
   fingerprints?: Uint8Array
   /**
+   * For tables: a four-byte hash of each row's cells, which decides its side of the split. Unlike
+   * the features, it does not depend on the scales of the columns.
+   */
+  contentHashes?: Uint8Array
+  /**
    * 1 for each test example, if the user's files give a split. `selectExamples` drops this field.
    */
   isTest?: Uint8Array
@@ -47,7 +52,7 @@ export interface Examples {
 
 /** Returns copies of the examples at these positions. */
 export function selectExamples(
-  { images, labels, embeddings, backboneImages, targets, fingerprints }: Examples,
+  { images, labels, embeddings, backboneImages, targets, fingerprints, contentHashes }: Examples,
   positions: number[],
 ): Examples {
   const selectFrom = (source: Uint8Array) => {
@@ -66,6 +71,7 @@ export function selectExamples(
     ...(embeddings && { embeddings: selectFrom(embeddings) }),
     ...(backboneImages && { backboneImages: selectFrom(backboneImages) }),
     ...(fingerprints && { fingerprints: selectFrom(fingerprints) }),
+    ...(contentHashes && { contentHashes: selectFrom(contentHashes) }),
     ...(targets && {
       targets: new Float32Array(positions.length).map((_, i) => targets[positions[i]]),
     }),

@@ -285,6 +285,7 @@ function findEarlierTrainer(
   const isBeforeTrainer11 = version !== undefined && Number(trainer ?? 0) < 11
   if (earlierTrainer === 'fixed-batches' || (isBeforeTrainer11 && findDpSgd(run)))
     return 'fixed-batches'
+  if (earlierTrainer === 'split' || (isBeforeTrainer11 && findUserData(run))) return 'split'
   if (isBeforeTrainer11 && differsFromTrainer10(run)) return true
   const isBeforeTrainer10 = version !== undefined && trainer === undefined
   if (earlierTrainer === 'rounding' || (isBeforeTrainer10 && dependsOnRoundingOfTrainer9(run)))

@@ -45,7 +45,8 @@ export function parseRunConfig(input: unknown): RunConfig {
   const earlierTrainer = isObject(input) && input.earlierTrainer
   return earlierTrainer === true ||
     earlierTrainer === 'rounding' ||
-    earlierTrainer === 'fixed-batches'
+    earlierTrainer === 'fixed-batches' ||
+    earlierTrainer === 'split'
     ? { ...config, earlierTrainer }
     : config
 }

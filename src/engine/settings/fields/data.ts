@@ -144,7 +144,7 @@ export const dataSettings = {
   },
   testSplit: {
     schema: z.enum(testSplitNames).default('auto'),
-    help: 'Which of your own examples are the test set. auto: those that the files give, or else a fifth, with duplicates on one side. pooled: a fifth of all, also if the files give a test set. ungrouped: the same, but duplicates may be on both sides, which makes results too good; it is for continuing stored runs',
+    help: 'Which of your own examples are the test set. auto: those that the files give, or else about a fifth, chosen by their content and the seed. pooled: about a fifth of all, also if the files give a test set. ungrouped: the same, but a stored run that continues may have duplicates on both sides',
     label: 'Test split',
     offValue: 'auto',
     isHiddenAtDefault: true,

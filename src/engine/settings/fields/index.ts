@@ -55,9 +55,10 @@ export type RunConfig = Required<z.output<typeof runConfigSchema>> & {
    * Set on a stored run that the trainer of an earlier release began, if today's may compute other
    * bits. It is no setting: a run that is continued keeps it, and a new one never has it. With
    * `rounding`, that trainer only rounded differently, and prepared the same data. With
-   * `fixed-batches`, its DP-SGD drew batches of a fixed size.
+   * `fixed-batches`, its DP-SGD drew batches of a fixed size. With that and with `split`, it split
+   * own data by position.
    */
-  earlierTrainer?: true | 'rounding' | 'fixed-batches'
+  earlierTrainer?: true | 'rounding' | 'fixed-batches' | 'split'
 }
 export type RunConfigInput = z.input<typeof runConfigSchema>
 

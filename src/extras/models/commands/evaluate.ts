@@ -3,6 +3,7 @@
  * accuracy, the recall and precision of each class, and the confusion matrix.
  */
 
+import path from 'node:path'
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
@@ -33,6 +34,8 @@ import {
 import { openFolderDataset } from '../../own-data/commands/images/folder-dataset.ts'
 import { openEmbedder } from '../../own-data/embeddings/embeddings.ts'
 import { classify } from '../../own-data/inference/classify.ts'
+import { concatExamples } from '../../own-data/pipeline/concat-examples.ts'
+import { namesTestSet } from '../../own-data/pipeline/given-split.ts'
 import { selectTestExamples } from '../../own-data/pipeline/partition-examples.ts'
 
 type Flags = { dataset?: string; testImages?: number; owners?: string; json?: boolean }
@@ -49,7 +52,7 @@ export function createEvaluateCommand(): Command {
     .argument('<model>', 'the model.safetensors of a run')
     .option(
       '--dataset <name>',
-      'a data set, or folder:PATH with one subfolder of images per class (default: the data set of the model’s run)',
+      'a data set, or folder:PATH with one subfolder of images per class. Of a folder that is not named test, only images that the model cannot have learned from count (default: the data set of the model’s run)',
     )
     .option(
       '--test-images <number>',
@@ -165,7 +168,7 @@ async function loadTestSet(
     if (testImages)
       throw createFlagError(
         '--test-images',
-        `got ${testImages}; allowed only with a data set. Of a folder, all images are tested`,
+        `got ${testImages}; allowed only with a data set. Of a folder, all test images count`,
       )
     const baseConfig = parseRunConfig({
       ...backboneSettings,
@@ -176,15 +179,22 @@ async function loadTestSet(
     const testClassNames = checkClassNames(userFiles.derivedSettings.classNames as string[])
     // The folder's classes are set after parsing, because the settings of a run need two.
     const config = { ...baseConfig, ...provenance.split, classNames: [...testClassNames] }
-    const { test: testSet, trainedCount: excludedCount } = selectTestExamples(
-      await userFiles.source.load(config),
-      provenance,
-      config,
-    )
+    const pool = await userFiles.source.load(config)
+    const allExamples = concatExamples(pool.parts)
+    const isGivenTestSet = !pool.uses && namesTestSet(path.basename(dataset.replace(/^\w+:/, '')))
+    const testSet = selectTestExamples(pool, provenance, config, isGivenTestSet)
+    const advice =
+      'If all of them are new to it, put them in a folder named test, and name that folder. `lab predict` classifies any image'
+    if (!testSet)
+      throw createFlagError(
+        '--dataset',
+        `got ${dataset}, whose images the model may have learned from; allowed: a test set. ${advice}`,
+      )
+    const excludedCount = allExamples.labels.length - testSet.labels.length
     const leakageNote =
       excludedCount > 0
-        ? `This is the folder of the model’s own run, so only its test images count: ${excludedCount} others are left out.`
-        : 'All images count as test images. If the model has learned from some of them, the result is too good.'
+        ? `Only test images count: ${excludedCount} others are left out, because the model may have learned from them. ${advice}.`
+        : 'All images count as test images.'
     return {
       test: { ...testSet, images: testSet.embeddings ?? testSet.images },
       names: testClassNames,

@@ -69,9 +69,10 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
   const classCountsByWorker = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
     new Array<number>(classCount).fill(0),
   )
-  // Only a checkpoint of these very examples keeps the split of an earlier release. A host cannot
-  // ask for it through the settings.
-  const splitSettings = expectedIdentity ? config : { ...config, earlierTrainer: undefined }
+  // With differential privacy, only a checkpoint of these very examples keeps the split of an
+  // earlier release. A host cannot ask for it through the settings.
+  const splitSettings =
+    expectedIdentity || !hasDpOnOwnData(config) ? config : { ...config, earlierTrainer: undefined }
   const { shard, test } = splitExamples(examples, splitSettings, worker)
   if (examples) classCountsByWorker[worker] = countExamplesByClass(examples.labels, classCount)
   return withFeatureSkew(config, worker, {

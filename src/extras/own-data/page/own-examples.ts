@@ -8,7 +8,10 @@ import type { LaunchRequest } from '../../../app/api/lab.ts'
 import { addToLog, pastRunTexts, useLab } from '../../../app/api/lab.ts'
 import { RunRefused, type Tab } from '../../../cluster/index.ts'
 import {
+  canSplitAnew,
   type Examples,
+  findContentSplit,
+  findParentOnSameData,
   findUserData,
   getDataNouns,
   getModality,
@@ -20,7 +23,7 @@ import {
 import { getStoredImageShape } from '../images/own-images.ts'
 import { EXAMPLE_USE } from '../pipeline/given-split.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
-import { chooseHeldOutPositions } from '../pipeline/split.ts'
+import { chooseHeldOutPositions, createUnknownSplitError } from '../pipeline/split.ts'
 import { measureImageStatistics, sampleForStatistics } from '../pipeline/statistics.ts'
 import { buildFriendShards } from './images/friends.ts'
 import { noteRunSplit } from './images/learned-images.ts'
@@ -161,10 +164,22 @@ export async function prepareOwnDataLaunch(
     }
   if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
     config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }
+  if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
+    refuseUnknownSplit(parseRunConfig(config))
   if (!isSimulated) return { ...launch, config }
   const fullConfig = parseRunConfig(config)
   if (earlierClassCounts) checkSameExampleCount(fullConfig, sum(earlierClassCounts.flat()))
   return { ...launch, config, userExamples: buildSimulatedShards(fullConfig) }
+}
+
+/** @throws LabError `dataset` if the run's first model may have learned from any of the images */
+export function refuseUnknownSplit(config: RunConfig): void {
+  const parent = findParentOnSameData(config)
+  if (!parent || canSplitAnew(parent, config)) return
+  const { isTest, labels } = buildOwnImageExamples(config)
+  // The command line reads other pixels from the same files, which then fall on other sides.
+  const isKnown = isTest || (findContentSplit(config) && !parent.decoder)
+  if (!isKnown && labels.length > 0) throw createUnknownSplitError(config)
 }
 
 /**

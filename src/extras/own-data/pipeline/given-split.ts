@@ -16,6 +16,10 @@ const isTrainingName = createWordMatcher('train|training')
 const isTestName = createWordMatcher('test|testing')
 const isValidationName = createWordMatcher('val|valid|validation|dev|eval')
 
+/** Whether the user says by the name of a folder or file that it holds only test examples. */
+export const namesTestSet = (name: string): boolean =>
+  (isTestName(name) || isValidationName(name)) && !isTrainingName(name)
+
 export interface GivenSplit {
   /** a value of `EXAMPLE_USE` for each example */
   uses: Uint8Array

@@ -4,29 +4,32 @@
  * the trained model from which a run starts; its provenance records its data and its split.
  */
 
-import { concatBytes } from '@noble/hashes/utils.js'
 import {
+  canSplitAnew,
   drawPartition,
   type Examples,
+  findContentSplit,
   findDifferentialPrivacy,
+  findParentOnSameData,
   getDataNouns,
   getOwnIndices,
-  isOnnxFile,
+  hasFormerSplit,
+  isText,
   LabError,
   MIN_EXAMPLES,
   type Provenance,
-  parseProvenance,
   partitionByOwner,
   pickSplitSettings,
   type RunConfig,
   resolveRawDataFormat,
   selectExamples,
-  usesPublicSize,
 } from '../../../engine/index.ts'
+import { concatExamples } from './concat-examples.ts'
 import { findFirstCopies } from './duplicates.ts'
 import { computeExamplesFingerprint } from './fingerprint.ts'
+import { gatherDuplicates, ignoredContent } from './former-split.ts'
 import { assignTestExamples, EXAMPLE_USE } from './given-split.ts'
-import { chooseHeldOutPositions } from './split.ts'
+import { chooseHeldOutPositions, createUnknownSplitError } from './split.ts'
 
 const MIN_TESTS_PER_WORKER = 1
 
@@ -44,6 +47,8 @@ export interface ExamplePool {
    * split unless `testSplit` says otherwise
    */
   uses?: Uint8Array
+  /** as in `Provenance` */
+  decoder?: string
 }
 
 export interface PartitionedExamples {
@@ -51,7 +56,7 @@ export interface PartitionedExamples {
   shards: Examples[]
   notes: string[]
   /** for the model's file: which data this is, and by which settings it was split */
-  provenance: Pick<Provenance, 'fingerprint' | 'split'>
+  provenance: Pick<Provenance, 'fingerprint' | 'split' | 'contentSplit' | 'decoder'>
   /** Returns the positions of the test examples among those of all parts. */
   getTestPositions(): Set<number>
   /**
@@ -62,8 +67,8 @@ export interface PartitionedExamples {
 }
 
 /**
- * @throws LabError `dataset` if there are too few examples, or `partition` if they should be
- * divided by owners that nobody knows
+ * @throws LabError `dataset` if there are too few examples, or none that is known to be new to the
+ * parent, or `partition` if they should be divided by owners that nobody knows
  */
 export function partitionExamples(pool: ExamplePool, config: RunConfig): PartitionedExamples {
   const { parts } = pool
@@ -71,13 +76,21 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
   const areShards = arePartsShards(pool, config)
   const allExamples = concatExamples(parts)
   const firstCopyPositions = findFirstCopies(allExamples, resolveRawDataFormat(config).layout)
-  const parent = parseProvenance(config.parent)
-  // If the parent model is trained further on the same data, its test examples stay test examples,
-  // whichever worker gets them.
-  const parentTestPositions = parent && findModelTestPositions(pool, allExamples, parent, config)
-  const givenUses = keepsGivenSplit(config, parentTestPositions ? parent?.split : undefined)
-    ? pool.uses
-    : undefined
+  const parent = findParentOnSameData(config)
+  const parentSplit = parent && findParentSplit(pool, allExamples, parent, config)
+  const givenUses = keepsGivenSplit(config, parentSplit?.settings) ? pool.uses : undefined
+  // With the partition `own-indices`, the user may list the test examples of each worker.
+  const listedTestIndices = getOwnIndices(config)?.tests
+  const hasGivenTests = Boolean(givenUses || listedTestIndices)
+  // A run of an earlier release that continues has been split already.
+  const needsKnownSplit = parent && !parentSplit && !hasGivenTests && !hasFormerSplit(config)
+  if (needsKnownSplit && parent.dataset && !canSplitAnew(parent, config))
+    throw createUnknownSplitError(config)
+  // The parent's test examples stay test examples, whichever worker gets them.
+  const parentTestPositions =
+    needsKnownSplit && !canSplitAnew(parent, config)
+      ? findUnrecordedTestPositions(pool, config)
+      : parentSplit?.testPositions
 
   const trainPositions = [...allExamples.labels.keys()].filter(
     (position) => !givenUses || givenUses[position] === EXAMPLE_USE.train,
@@ -85,8 +98,6 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
   const assignedPositionsByRank = areShards
     ? groupByPart(parts, trainPositions)
     : drawShards(pool, allExamples, trainPositions, firstCopyPositions, config)
-  // With the partition `own-indices`, the user may list the test examples of each worker.
-  const listedTestIndices = getOwnIndices(config)?.tests
   // The test positions of each worker, if the partition or the files prescribe them.
   let givenTestPositionsByRank: number[][] | undefined
   if (listedTestIndices) {
@@ -140,6 +151,7 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
       givenUses &&
       'The partition gives each worker a test split, so the test set of the files is not used.',
     !givenTestPositionsByRank &&
+      hasFormerSplit(config) &&
       Number(getOwnIndices(config)?.sharedCount) > 0 &&
       `One worker may be tested on ${examplesNoun} from which another learns. Give each shard a test split.`,
     firstCopyPositions &&
@@ -149,7 +161,10 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
         getTestPositions(),
         examplesNoun,
       ),
-    parent && describeParentSplit(parent, parentTestPositions !== null, config),
+    parentSplit &&
+      `The model’s test ${examplesNoun} stay the same, and none that it has learned from becomes one.`,
+    needsKnownSplit &&
+      `The model does not record its split, so the ${examplesNoun} are split anew. If it has already learned from some of them, test results are too good.`,
   ].filter((note) => typeof note === 'string')
   const fingerprint = computePublicFingerprint(
     allExamples,
@@ -163,7 +178,13 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     getIndices,
     provenance: {
       fingerprint,
-      split: (parentTestPositions && parent?.split) ?? pickSplitSettings(config),
+      split: parentSplit?.settings ?? pickSplitSettings(config),
+      contentSplit: hasGivenTests
+        ? undefined
+        : parentTestPositions
+          ? parent?.contentSplit
+          : findContentSplit(config),
+      decoder: pool.decoder,
     },
   }
 }
@@ -231,8 +252,9 @@ function drawShards(
   const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
   return firstCopyPositions &&
     isRandom &&
+    hasFormerSplit(config) &&
     config.testSplit !== 'ungrouped' &&
-    !usesPublicSize(config)
+    !ignoredContent(config)
     ? gatherDuplicates(positionsByRank, firstCopyPositions)
     : positionsByRank
 }
@@ -240,60 +262,72 @@ function drawShards(
 const toTypedArrays = (lists: number[][]) =>
   lists.map((positionList) => Uint32Array.from(positionList))
 
-/**
- * Returns a note on whether the parent model may have trained on this run's test examples, or null
- * if it was trained on another data set.
- */
-function describeParentSplit(
-  parent: Provenance,
-  keepsTests: boolean,
-  { dataset }: RunConfig,
-): string | null {
-  const { examples: examplesNoun } = getDataNouns(dataset)
-  if (keepsTests)
-    return `The model has learned from these ${examplesNoun} before, so its test ${examplesNoun} stay the same.`
-  if ((parent.dataset ?? dataset) !== dataset || isOnnxFile(parent.from?.file)) return null
-  const reason = parent.fingerprint
-    ? `These ${examplesNoun}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run`
-    : 'The model does not record its data'
-  return `${reason}, so they are split anew. If it has already learned from some of them, test results are too good.`
+/** How a trained model has split the examples of a pool. */
+interface ParentSplit {
+  settings: Provenance['split']
+  /** absent if the content of each example tells its side */
+  testPositions?: Set<number>
 }
 
-/** Returns the positions of a model's test examples, or null unless it was trained on this data. */
-function findModelTestPositions(
+/** Returns null if it is unknown which of the examples the model has learned from. */
+function findParentSplit(
   pool: ExamplePool,
   allExamples: Examples,
-  { fingerprint, split, privacy }: Provenance,
+  parent: Provenance,
   config: RunConfig,
-): Set<number> | null {
+): ParentSplit | null {
+  const { dataset, fingerprint, split, contentSplit, decoder, privacy } = parent
+  // The share of a text's test passages depends on the shards, so its run has to be repeated.
+  const hasSameHashes =
+    contentSplit && contentSplit.form === findContentSplit(config)?.form && decoder === pool.decoder
+  if (hasSameHashes && !isText(config)) return { settings: split }
   if (!split || fingerprint !== computePublicFingerprint(allExamples, privacy !== undefined))
     return null
   if (split.indicesHash && split.indicesHash !== pickSplitSettings(config).indicesHash) return null
   const areShards = pool.areShards && pool.parts.length === split.workers
-  return partitionExamples(
+  const { getTestPositions } = partitionExamples(
     { ...pool, areShards },
-    // Models that record their data were all split by class.
-    { ...config, ...split, parent: '', privacy: { id: 'none' } },
-  ).getTestPositions()
+    {
+      ...config,
+      ...split,
+      parent: contentSplit
+        ? JSON.stringify({ dataset, contentSplit, decoder: pool.decoder } satisfies Provenance)
+        : '',
+      // Models that record their data, but no seed, were split by class or by their files.
+      earlierTrainer: contentSplit ? undefined : true,
+      privacy: { id: 'none' },
+    },
+  )
+  return { settings: split, testPositions: getTestPositions() }
 }
 
+/** Models up to release 0.2.0 record nothing. The same settings find their test examples again. */
+const findUnrecordedTestPositions = (pool: ExamplePool, config: RunConfig) =>
+  partitionExamples(pool, { ...config, parent: '', earlierTrainer: true }).getTestPositions()
+
 /**
- * Returns the examples on which a model may be tested. If it was trained on this data, those are
- * its held-out examples, and `trainedCount` counts the others. Otherwise they are all examples.
+ * Returns the examples on which a model may be tested: its own test examples, the test set that the
+ * files give, or all if it has learned from another data set. Null if none is known to be new to it.
+ * @param isGivenTestSet whether the user says that all are test examples
  */
 export function selectTestExamples(
   pool: ExamplePool,
   provenance: Provenance,
-  config: RunConfig,
-): { test: Examples; trainedCount: number } {
+  baseConfig: RunConfig,
+  isGivenTestSet: boolean,
+): Examples | null {
   const allExamples = concatExamples(pool.parts)
-  const testPositions = findModelTestPositions(pool, allExamples, provenance, config)
-  return testPositions
-    ? {
-        test: selectExamples(allExamples, [...testPositions]),
-        trainedCount: allExamples.labels.length - testPositions.size,
-      }
-    : { test: allExamples, trainedCount: 0 }
+  const config = { ...baseConfig, parent: JSON.stringify(provenance) }
+  // The folder of the model's own run is no test set, whatever its name.
+  const isNew = isGivenTestSet && provenance.fingerprint !== computeExamplesFingerprint(allExamples)
+  if (isNew || !findParentOnSameData(config)) return allExamples
+  const split = findParentSplit(pool, allExamples, provenance, config)
+  const { uses } = pool
+  const testPositions =
+    uses && keepsGivenSplit(config, split?.settings)
+      ? [...uses.keys()].filter((position) => uses[position] === EXAMPLE_USE.test)
+      : split && [...(split.testPositions ?? chooseHeldOutPositions(allExamples, config, 0))]
+  return testPositions?.length ? selectExamples(allExamples, testPositions) : null
 }
 
 /**
@@ -339,48 +373,6 @@ const createIndicesGetter = (positions: readonly Uint32Array[], indices?: Uint32
   positions.map((positionList) =>
     Array.from(positionList, (position) => indices?.[position] ?? position),
   )
-
-function concatExamples(parts: readonly Examples[]): Examples {
-  if (parts.length === 1) return parts[0]
-  const concatField = (name: 'images' | 'labels' | 'fingerprints' | 'embeddings') =>
-    concatBytes(...parts.flatMap((part) => part[name] ?? []))
-  return {
-    images: concatField('images'),
-    labels: concatField('labels'),
-    ...(parts[0].embeddings && { embeddings: concatField('embeddings') }),
-    ...(parts[0].fingerprints && { fingerprints: concatField('fingerprints') }),
-    ...(parts[0].targets && {
-      targets: Float32Array.from(parts.flatMap(({ targets = [] }) => [...targets])),
-    }),
-  }
-}
-
-/**
- * Moves all duplicates of an example to one of the workers that have one, unless that leaves some
- * worker with too few examples.
- */
-function gatherDuplicates(shardPositions: number[][], firstCopyPositions: Int32Array): number[][] {
-  const rankByFirstCopy = new Int32Array(firstCopyPositions.length).fill(-1)
-  const gatheredPositions = shardPositions.map((): number[] => [])
-  for (const [rank, positionList] of shardPositions.entries())
-    for (const position of positionList) {
-      const firstCopy = firstCopyPositions[position]
-      // The priority rotates with the example, because otherwise the first worker would get nearly
-      // all duplicates.
-      const getPriority = (worker: number) => (worker + firstCopy) % shardPositions.length
-      if (
-        rankByFirstCopy[firstCopy] < 0 ||
-        getPriority(rank) < getPriority(rankByFirstCopy[firstCopy])
-      )
-        rankByFirstCopy[firstCopy] = rank
-    }
-  for (const positionList of shardPositions)
-    for (const position of positionList)
-      gatheredPositions[rankByFirstCopy[firstCopyPositions[position]]].push(position)
-  return gatheredPositions.every(({ length }) => length >= MIN_EXAMPLES)
-    ? gatheredPositions
-    : shardPositions
-}
 
 function describeDuplicates(
   firstCopyPositions: Int32Array,

@@ -1,139 +1,119 @@
 /*
- * Splits a worker's own examples into a training and a test set, stratified by class unless the
- * run has differential privacy. A "position" is an index into the worker's examples.
+ * Splits a worker's own examples into a training and a test set. The side of an example follows
+ * from its content and a seed. So copies stay together, whichever workers have them, and added data
+ * never moves a training example into the test set. A "position" is an index into the worker's
+ * examples.
  */
 
 import {
-  countExamplesByClass,
   countImageBytes,
   type Examples,
+  findContentSplit,
+  findParentOnSameData,
   getDataNouns,
   getModality,
-  type InputSettings,
+  hasDpOnOwnData,
+  hasFormerSplit,
   LabError,
   MIN_EXAMPLES,
+  mixBits,
   type RunConfig,
   randomStream,
   resolveRawDataFormat,
   selectExamples,
-  shuffle,
-  sum,
   USER_DATA_TEST_SHARE,
-  usesPublicSize,
 } from '../../../engine/index.ts'
-import { findFirstCopies } from './duplicates.ts'
+import { crc32 } from '../../../p2p/index.ts'
+import { chooseFormerPositions } from './former-split.ts'
 
-/**
- * The largest share of a validation set. It is below a half, so that the only example of a class
- * stays in the training set.
- */
+/** The largest share of a validation set. */
 const MAX_HELD_OUT_SHARE = 0.49
 
-type SplitSettings = InputSettings &
-  Pick<
-    RunConfig,
-    | 'seed'
-    | 'testImages'
-    | 'workers'
-    | 'testSplit'
-    | 'heldOutImages'
-    | 'trainImages'
-    | 'privacy'
-    | 'earlierTrainer'
-  >
+/** Returns a number from 0 to 1 for each example, which follows from its content and the seed. */
+export function drawByContent(
+  { images, labels, contentHashes }: Examples,
+  seed: number,
+  purpose: 'test' | 'validation' = 'test',
+): Float64Array {
+  const content = contentHashes ?? images
+  const size = content.length / labels.length
+  const salt = randomStream(seed, 'set aside', purpose).integer(2 ** 31)
+  return Float64Array.from(labels, (_, position) => {
+    const hash = crc32(content.subarray(position * size, (position + 1) * size))
+    return (mixBits(mixBits(hash) ^ salt) >>> 0) / 2 ** 32
+  })
+}
 
 /**
- * Returns the positions of a worker's held-out examples: a share of each class. Duplicates of an
- * example stay on the same side. With differential privacy, the choice ignores the examples, because
- * one of them must not decide which others are trained on.
+ * Returns the seed by which a run splits its examples.
+ * @throws LabError `dataset` if it is unknown which of them the run's first model has learned from
  */
+function getSplitSeed(config: RunConfig): number {
+  const split = findContentSplit(config)
+  if (!split) throw createUnknownSplitError(config)
+  return split.seed
+}
+
+export function createUnknownSplitError({ dataset }: Pick<RunConfig, 'dataset'>): LabError {
+  const { examples } = getDataNouns(dataset)
+  const remedy =
+    dataset === 'own'
+      ? 'Give a test set that is new to it, with folders train and test'
+      : `Use the unchanged ${examples} and the label of its own run`
+  return new LabError(
+    'dataset',
+    `it is unknown which of these ${examples} the model has learned from, so it cannot be tested on them. ${remedy}, or train a new model`,
+  )
+}
+
+/** Returns the positions of a worker's test examples. */
 export function chooseHeldOutPositions(
   examples: Examples,
-  config: SplitSettings,
+  config: RunConfig,
   rank: number,
-  targetShare = USER_DATA_TEST_SHARE,
 ): Set<number> {
-  const { classNames, layout } = resolveRawDataFormat(config)
-  const { labels, isTest } = examples
+  const { isTest } = examples
   // The user's files already say which examples are for testing.
   if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
-  const { length: exampleCount } = labels
-  const maxHeldOutCount = getModality(config).userData.settings.includes('testImages')
-    ? config.testImages / config.workers
-    : exampleCount
-  const share = Math.min(targetShare, maxHeldOutCount / exampleCount)
-  // Only tables have a `layout`. The held-out rows of a table do not depend on the rank, so that
-  // its owner can compare models from different runs on them.
-  const shuffledPositions = shuffle(
-    [...labels.keys()],
-    randomStream(config.seed, 'set aside', layout ? 0 : rank),
-  )
-  if (usesPublicSize(config))
-    return new Set(shuffledPositions.slice(0, Math.max(1, Math.round(exampleCount * share))))
-  const classCounts = countExamplesByClass(labels, classNames.length)
-  const quotas = classCounts.map((count) => Math.round(count * share))
-  // With only one or two examples of every class, all quotas round to 0. The largest class then
-  // gives one.
-  if (!quotas.some((count) => count > 0)) quotas[classCounts.indexOf(Math.max(...classCounts))] = 1
-  const firstCopyPositions =
-    config.testSplit === 'ungrouped' ? null : findFirstCopies(examples, layout)
-  const groupedPositions = firstCopyPositions
-    ? takeDuplicateGroups(shuffledPositions, labels, firstCopyPositions, [...quotas], classCounts)
-    : []
-  // If whole groups of duplicates cannot fill half of the quotas, duplicates are split after all.
-  return new Set(
-    2 * groupedPositions.length >= sum(quotas)
-      ? groupedPositions
-      : shuffledPositions.filter((position) => quotas[labels[position]]-- > 0),
-  )
+  return choosePositions(examples, config, rank, USER_DATA_TEST_SHARE, 'test')
+}
+
+function choosePositions(
+  examples: Examples,
+  config: RunConfig,
+  rank: number,
+  targetShare: number,
+  purpose: 'test' | 'validation',
+): Set<number> {
+  // A long text would take longer to evaluate than to learn.
+  const limitedShare = getModality(config).userData.settings.includes('testImages')
+    ? Math.min(targetShare, config.testImages / config.workers / examples.labels.length)
+    : targetShare
+  if (hasFormerSplit(config)) return chooseFormerPositions(examples, config, rank, limitedShare)
+  // Any split is safe for a validation set that a given test set leaves to choose.
+  const seed =
+    purpose === 'test' ? getSplitSeed(config) : (findContentSplit(config)?.seed ?? config.seed)
+  const draws = drawByContent(examples, seed, purpose)
+  const selectBelow = (limit: number) => new Set([...draws.keys()].filter((i) => draws[i] < limit))
+  // With differential privacy, no example may decide the side of another.
+  if (hasDpOnOwnData(config)) return selectBelow(targetShare)
+  const positions = selectBelow(limitedShare)
+  if (positions.size > 0 || findParentOnSameData(config)) return positions
+  // Of very few examples, the one with the lowest draw is taken. More data can only replace it.
+  const lowestDraw = draws.reduce((lowest, draw) => Math.min(lowest, draw), 1)
+  const lowestPositions = selectBelow(lowestDraw + 2 ** -32)
+  return lowestPositions.size < draws.length ? lowestPositions : positions
 }
 
 /**
- * Takes whole groups of duplicates until the quota of each class is filled, but never all of a
- * class.
- * @param firstCopyPositions for each example, the position of the first one that equals it, which
- * stands for the group
- * @param quotas the number of examples still to take from each class; changed in place
- */
-function takeDuplicateGroups(
-  shuffledPositions: readonly number[],
-  labels: Uint8Array,
-  firstCopyPositions: Int32Array,
-  quotas: number[],
-  remainingCounts: number[],
-): number[] {
-  const groupSizes = new Uint32Array(shuffledPositions.length)
-  const isTaken = new Uint8Array(shuffledPositions.length)
-  // A group may exceed the quota only by this much, or it would make up most of the test set.
-  const maxExcess = quotas.map((count) => Math.max(count, MIN_EXAMPLES))
-  for (const firstCopy of firstCopyPositions) groupSizes[firstCopy]++
-  for (const position of shuffledPositions) {
-    const [label, size] = [labels[position], groupSizes[position]]
-    if (
-      size === 0 ||
-      quotas[label] <= 0 ||
-      size > quotas[label] + maxExcess[label] ||
-      2 * size > remainingCounts[label]
-    )
-      continue
-    isTaken[position] = 1
-    quotas[label] -= size
-    remainingCounts[label] -= size
-  }
-  return shuffledPositions.filter((position) => isTaken[firstCopyPositions[position]])
-}
-
-/**
- * Splits a worker's own examples into a shard to train on and a test set, which is a fifth of each
- * class. For text, the test sets of all workers have at most `testImages` passages together,
- * because a long text would take longer to evaluate than to learn. With `heldOutImages`, the test
- * set is not used, and a validation set is taken from the rest. `images` holds the bytes of any
- * kind of example.
+ * Splits a worker's own examples into a shard to train on and a test set, which has about a fifth
+ * of them, and may be empty. With `heldOutImages`, the test set is not used, and a validation set is
+ * taken from the rest. `images` holds the bytes of any kind of example.
  * @throws LabError `dataset` if there are no examples, too few, or some of unknown classes
  */
 export function splitExamples(
   examples: Examples | undefined,
-  config: SplitSettings,
+  config: RunConfig,
   rank: number,
 ): { shard: Examples; test: Examples } {
   const { images, labels } = examples ?? { images: new Uint8Array(), labels: new Uint8Array() }
@@ -166,21 +146,23 @@ export function splitExamples(
       `there are no ${examplesNoun} to test on, because the model has learned from all ${exampleCount}; add some new ones`,
     )
 
-  const splitOff = (source: Examples, share?: number) => {
-    const heldOutPositions = chooseHeldOutPositions(source, config, rank, share)
-    const positions = [...source.labels.keys()]
-    const trainPositions = positions.filter((position) => !heldOutPositions.has(position))
-    const testPositions = positions.filter((position) => heldOutPositions.has(position))
-    return {
-      shard: selectExamples(source, trainPositions),
-      test: selectExamples(source, testPositions),
-    }
+  const allExamples = { ...examples, images, labels }
+  let sides = splitOff(allExamples, chooseHeldOutPositions(allExamples, config, rank))
+  if (config.heldOutImages > 0) {
+    const share = Math.min(MAX_HELD_OUT_SHARE, config.heldOutImages / config.trainImages)
+    sides = splitOff(sides.shard, choosePositions(sides.shard, config, rank, share, 'validation'))
   }
-  const testSplit = splitOff({ ...examples, images, labels })
-  return config.heldOutImages > 0
-    ? splitOff(
-        testSplit.shard,
-        Math.min(MAX_HELD_OUT_SHARE, config.heldOutImages / config.trainImages),
-      )
-    : testSplit
+  if (sides.shard.labels.length === 0)
+    throw new LabError(
+      'dataset',
+      `all ${examplesNoun} of worker ${rank} are set aside for testing; add some that differ from them, or take another seed`,
+    )
+  return sides
+}
+
+function splitOff(examples: Examples, heldOutPositions: ReadonlySet<number>) {
+  const { shard = [], test = [] } = Object.groupBy(examples.labels.keys(), (position) =>
+    heldOutPositions.has(position) ? 'test' : 'shard',
+  )
+  return { shard: selectExamples(examples, shard), test: selectExamples(examples, test) }
 }

@@ -174,7 +174,7 @@ export function describeTables({ layout: { label, columns }, tables }: TableSour
         (table) => `${table.name} ${selectLabeledRows(table, label).rows.toLocaleString('en-US')}`,
       ),
       '; ',
-    )}. A fifth is set aside to evaluate on.`,
+    )}. About a fifth is set aside to evaluate on.`,
   ]
 }
 

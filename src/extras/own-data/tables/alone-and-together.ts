@@ -15,6 +15,7 @@ import {
   type TableLayout,
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../loader/index.ts'
+import { chooseHeldOutPositions } from '../pipeline/split.ts'
 import { encodeTable, selectHeldOutRows } from './encode.ts'
 import {
   computeColumnImportance,
@@ -147,6 +148,10 @@ async function trainAlone(
     clipNorm,
     layers,
   }
+  // The model is scored on the run's test rows, so it must not learn from them.
+  const examples = encodeTable(table, layout)
+  const testPositions = chooseHeldOutPositions(examples, config, 0)
+  const isTest = examples.labels.map((_, position) => Number(testPositions.has(position)))
   let weights: Float32Array = new Float32Array()
   await simulate({
     run: 'alone',
@@ -160,7 +165,7 @@ async function trainAlone(
     backend: await openBackend(await chooseBackend('simd')),
     dataAccess: { sources: [ownDataSource] },
     /** The examples of the only worker. */
-    userExamples: [encodeTable(table, layout)],
+    userExamples: [testPositions.size > 0 ? { ...examples, isTest } : examples],
     // The worker reports its weights at the end of the run. `own` is its local model.
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.own

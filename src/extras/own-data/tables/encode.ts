@@ -17,6 +17,7 @@ import {
   type TableLayout,
 } from '../../../engine/index.ts'
 import { chooseHeldOutPositions } from '../pipeline/split.ts'
+import { hashRowContents } from './row-hashes.ts'
 import { readLabelColumn, selectLabeledRows } from './sums.ts'
 import {
   createNameLookup,
@@ -78,6 +79,7 @@ export function encodeTable(fullTable: Table, layout: TableLayout): Examples {
     images: encodeFeatures(table, layout),
     labels: encodeClasses(table, layout),
     fingerprints: computeRowFingerprints(table, layout),
+    contentHashes: hashRowContents(table, layout),
   }
   // A legacy layout has no version. It predicts a number through its bin, and needs no targets.
   if (label.kind === 'category' || !version) return examples

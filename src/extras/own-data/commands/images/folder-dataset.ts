@@ -226,7 +226,7 @@ async function loadListedImages(
   if (keptSplit) addNote(keptSplit.note)
   else if (splitNames.length > 1)
     addNote(
-      `The images in ${splitNames.join(' and ')} are used together; a fifth of all is set aside to test`,
+      `The images in ${splitNames.join(' and ')} are used together; about a fifth of all is set aside to test`,
     )
   const countText = files.length.toLocaleString('en-US')
   const reportProgress = (doneCount: number) =>
@@ -285,6 +285,7 @@ async function loadListedImages(
   const indexByPosition = files.map((_, position) => (isTraining(position) ? nextIndex++ : 0))
   const buildMetadata = (positions: number[]) => ({
     indices: Uint32Array.from(positions, (position) => indexByPosition[position]),
+    decoder: listing.isPacked ? 'packed' : 'sharp',
     ...(split && { uses: Uint8Array.from(positions, (position) => split.uses[position]) }),
   })
   const unpartitionedPool = {

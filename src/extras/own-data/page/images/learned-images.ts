@@ -5,8 +5,14 @@
  */
 
 import { hashWeights } from '../../../../cluster/index.ts'
-import { parseProvenance, type RunConfig, USER_DATA_TEST_SHARE } from '../../../../engine/index.ts'
-import { crc32 } from '../../../../p2p/index.ts'
+import {
+  type Examples,
+  findContentSplit,
+  parseProvenance,
+  type RunConfig,
+  USER_DATA_TEST_SHARE,
+} from '../../../../engine/index.ts'
+import { drawByContent } from '../../pipeline/split.ts'
 
 /** How each model has used an image, by the beginning of the hash of its weights. */
 export type ImageUses = Record<string, 'train' | 'test'>
@@ -26,17 +32,19 @@ function getParentUse(parent: RunConfig['parent']) {
 /**
  * Marks the test images of a run that continues from a model: that model's own, and a share of the
  * images that are new to it. Returns null if it is not known to have used any of them.
+ * @param images as they are stored
+ * @param examples the same images, as the run reads them
  */
 export function markContinuedTests(
   images: readonly Uint8Array[],
-  parent: RunConfig['parent'],
+  examples: Examples,
+  config: RunConfig,
 ): Uint8Array | null {
-  const uses = images.map(getParentUse(parent))
+  const uses = images.map(getParentUse(config.parent))
   if (!uses.some(Boolean)) return null
-  // A new image decides by itself, so copies stay on one side, and DP's neighbors split alike.
-  const isNewTest = (image: Uint8Array) => crc32(image) / 2 ** 32 < USER_DATA_TEST_SHARE
-  return Uint8Array.from(images, (image, i) =>
-    Number(uses[i] ? uses[i] === 'test' : isNewTest(image)),
+  const draws = drawByContent(examples, findContentSplit(config)?.seed ?? config.seed)
+  return Uint8Array.from(uses, (use, i) =>
+    Number(use ? use === 'test' : draws[i] < USER_DATA_TEST_SHARE),
   )
 }
 

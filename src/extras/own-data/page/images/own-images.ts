@@ -162,9 +162,7 @@ export function listLabeledImages(
 }
 
 /** Returns the examples from which this tab's worker learns in a run. */
-export function buildOwnImageExamples(
-  config: Pick<RunConfig, 'classNames' | 'imageSize' | 'testSplit' | 'parent'>,
-): Examples {
+export function buildOwnImageExamples(config: RunConfig): Examples {
   const ownImages = listLabeledImages(config.classNames)
   const { imageShape } = resolveOwnImageFormat(config)
   const images = new Uint8Array(ownImages.length * countImageBytes(imageShape))
@@ -172,14 +170,15 @@ export function buildOwnImageExamples(
     images.set(reshapeStoredImage(bytes, imageShape), i * countImageBytes(imageShape))
   const storedImages = ownImages.map(({ bytes }) => bytes)
   const givenTests = Uint8Array.from(storedImages, (bytes) => Number(givenTestImages.has(bytes)))
+  const labels = Uint8Array.from(ownImages, ({ label }) => label)
   const isTest =
     config.testSplit === 'auto' && givenTests.includes(1)
       ? givenTests
-      : markContinuedTests(storedImages, config.parent)
+      : markContinuedTests(storedImages, { images, labels }, config)
   return {
     images,
     ...(isTest && { isTest }),
-    labels: Uint8Array.from(ownImages, ({ label }) => label),
+    labels,
     ...collectEmbeddings(storedImages),
   }
 }

@@ -55,9 +55,15 @@ export const openTaughtModel = (trainedModel: TrainedModel, name: string): void 
     openedModel: {
       name,
       trained: trainedModel,
-      hasKnownSplit: hasUsedImages(trainedModel.weights, listOwnImageBytes()),
+      hasKnownSplit: hasKnownSplit(trainedModel),
     },
   })
+
+function hasKnownSplit({ provenance = {}, weights }: TrainedModel): boolean {
+  const { dataset = 'own', contentSplit, decoder, privacy } = provenance
+  if (dataset !== 'own' || privacy || (contentSplit && !decoder)) return true
+  return hasUsedImages(weights, listOwnImageBytes())
+}
 
 export const forgetOpenedModel = (): void => useTaughtModels.setState({ openedModel: null })
 

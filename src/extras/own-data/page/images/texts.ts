@@ -210,7 +210,7 @@ export const teachTexts = {
     `has the model ${model}, which learns text; to write with it, open it on the dashboard, in the view Writing`,
   continuesFrom: (file: string) => `Training will continue from ${file}.`,
   unknownSplit:
-    'It was trained elsewhere. If it has learned from copies of your pictures, its test results will be too good.',
+    'It was trained elsewhere. To train it further, add folders named train and test, with test pictures that are new to it.',
   startFromScratch: 'Start from scratch',
   page: 'Web page',
   pageHint:
