@@ -27,7 +27,7 @@ it('refuses to hold out examples that the parent model has trained on', () => {
   const settings = { ...ownImages, heldOutImages: 20 }
   const userData = { shards: [shard], provenance: { fingerprint: 'same' } }
   expect(check(settings, userData, { dataset: 'own', fingerprint: 'same' })).toThrow('at most 0')
-  expect(check(settings, userData, { dataset: 'own', fingerprint: 'other' })).not.toThrow()
+  expect(check(settings, userData, { dataset: 'own', fingerprint: 'other' })).toThrow('at most 0')
 })
 
 it('refuses overlapping shards of own images, unless test examples are given', () => {

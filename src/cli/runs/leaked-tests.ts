@@ -3,13 +3,7 @@
  * trains on. These are no constraints of the settings, so that stored runs still open and resume.
  */
 
-import {
-  ConfigError,
-  getDataNouns,
-  getDataTraits,
-  getOwnIndices,
-  type TrainedModel,
-} from '../../engine/index.ts'
+import { ConfigError, getDataNouns, getOwnIndices, type TrainedModel } from '../../engine/index.ts'
 import type { RunSettings } from './types.ts'
 
 /** @throws ConfigError */
@@ -27,11 +21,8 @@ export function refuseLeakedTests(
         message: `${sharedCount} indices are in several shards, so one worker would be tested on ${examples} that another trains on; allowed: shards that do not overlap, or {"train": […], "test": […]} for each`,
       },
     ])
-  const { dataset, fingerprint, heldOutImages = 0 } = parentModel?.provenance ?? {}
-  const hasSameData = getDataTraits(config).isLoadable
-    ? dataset === config.dataset
-    : fingerprint !== undefined && fingerprint === userData?.provenance.fingerprint
-  if (hasSameData && config.heldOutImages > heldOutImages)
+  const { dataset, heldOutImages = 0 } = parentModel?.provenance ?? {}
+  if (dataset === config.dataset && config.heldOutImages > heldOutImages)
     throw new ConfigError([
       {
         field: '--held-out-images',

@@ -34,8 +34,8 @@ export type Scores = z.output<typeof scoresSchema>
 export interface RunResult {
   step: number
   /**
-   * False if a protection keeps the results of other workers' local models in their tabs. Every
-   * `mean` and `worst` is then NaN.
+   * False in a room with own data, whose tabs cannot test their local models on each other's
+   * examples. Every `mean` and `worst` is then NaN, except those of `personalizedAccuracy`.
    */
   hasLocalResults: boolean
   accuracy: Scores
@@ -112,7 +112,9 @@ export function computeRunResult(
     loss: toScores('loss', averagedEvaluation.averagedLoss, Math.max),
     regression: summarizeRegression(averagedEvaluation, toScores),
     classification: summarizeClassification(averagedEvaluation),
-    personalizedAccuracy: hasLocalResults ? summarizePersonalized(lastEvaluations) : null,
+    personalizedAccuracy: evaluations.some(hidesPersonalized)
+      ? null
+      : summarizePersonalized(lastEvaluations),
     tested: summarizeTestSizes(hasLocalResults ? lastEvaluations : [], averagedEvaluation),
     averagedStep: averagedEvaluation.averagedAccuracy === null ? null : averagedEvaluation.step,
     consensusDistance: averagedEvaluation.consensusDistance,
@@ -148,6 +150,11 @@ function summarizeClassification({
   const recall = classAccuracy.map((accuracy, label) => (support[label] > 0 ? accuracy : null))
   return { balancedAccuracy, recall, support }
 }
+
+/** Whether a protection keeps the personalized accuracies of other workers in their tabs. */
+const hidesPersonalized = (event: EvaluationEvent) =>
+  lacksLocalResults(event) &&
+  (event.personalizedAccuracy === null || event.averagedTestedBy !== null)
 
 function summarizePersonalized(
   evaluations: readonly EvaluationEvent[],
@@ -196,9 +203,10 @@ export function describeTestSets(
   ].map((count) => count?.toLocaleString('en-US'))
   const examplesNoun = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
   // Personal tensors are never averaged, so the averaged model is tested with those of some worker.
-  const personalTensorsOwner = getDataTraits(config).hasCommonTestSet
-    ? 'worker 0'
-    : 'whoever tests, which no single file has'
+  const personalTensorsOwner =
+    getDataTraits(config).hasCommonTestSet || maxLocalCount === averagedCount
+      ? 'worker 0'
+      : 'whoever tests, which no single file has'
   const isTestSetSplit = config.splitLocalTests && maxLocalCount !== averagedCount
   const sampleAccuracy = testSizes?.averagedAccuracyOnSample
   let eachPhrase = isTestSetSplit ? 'each, which together are the same ones' : 'each'

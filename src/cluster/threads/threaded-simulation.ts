@@ -168,6 +168,10 @@ class ThreadedSimulation implements Simulation {
   private prepareThreads(): Promise<TrainingFacts>[] {
     const { run, config, choice, links, saved, userExamples, evaluatesAtStart } = this.options
     const channels = createChannelMesh(this.threads.length)
+    // Each thread tests its local models on the test examples of all workers.
+    const sharedExamples = userExamples?.map(
+      (examples) => examples && { ...examples, images: toSharedBytes(examples.images) },
+    )
     return this.threads.map((thread, i) => {
       const assignment: ThreadAssignment = {
         run,
@@ -176,10 +180,7 @@ class ThreadedSimulation implements Simulation {
         links,
         evaluatesAtStart,
         isRestored: saved !== undefined,
-        // A thread gets only those of the user's own examples that belong to its workers.
-        userExamples: userExamples?.map((examples, rank) =>
-          this.threadByRank[rank] === i ? examples : null,
-        ),
+        userExamples: sharedExamples,
         ports: this.threadByRank.map((otherThreadIndex) => channels[i][otherThreadIndex]),
       }
       const ports = channels[i].filter((port) => port !== null)
@@ -255,4 +256,12 @@ function createChannelMesh(threadCount: number): (MessagePort | null)[][] {
       channels[j][i] = port2
     }
   return channels
+}
+
+/** Threads get these bytes without a copy each, except in a page that may not share memory. */
+function toSharedBytes(bytes: Uint8Array): Uint8Array {
+  if (!globalThis.SharedArrayBuffer) return bytes
+  const sharedBytes = new Uint8Array(new SharedArrayBuffer(bytes.length))
+  sharedBytes.set(bytes)
+  return sharedBytes
 }

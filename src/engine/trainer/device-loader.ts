@@ -66,7 +66,7 @@ export interface DeviceLoaderOptions extends RunModel {
   onEvent(event: SketchEvent): void
   data: Pick<
     WorkerData,
-    'test' | 'hasOwnTestSet' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'
+    'test' | 'hasOwnTestSet' | 'commonTest' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'
   >
   /** Present if the run calibrates BatchNorm. */
   calibration?: Pick<CalibrationParts, 'examples' | 'average'>

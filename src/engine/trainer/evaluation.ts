@@ -37,6 +37,7 @@ import {
   scoreModel,
   selectPredictions,
 } from './scoring.ts'
+import { withheldLocalResults } from './shared-events.ts'
 import { joinWeights } from './trained-model.ts'
 import type { Snapshot } from './worker-state.ts'
 
@@ -147,12 +148,13 @@ export class Evaluator {
   /** Returns an evaluator for a part of the test examples, which begins with those of the strip. */
   limitExamples(sizes: { averagedModelTests: number; localModelTests: number }): Evaluator {
     const { averagedModelTests, localModelTests } = sizes
-    const { test, strip, local, maxLocalExamples = localModelTests } = this.parts
+    const { test, commonTest, strip, local, maxLocalExamples = localModelTests } = this.parts
     const firstPositions = test.labels.subarray(0, averagedModelTests).keys()
     const positions = [...new Set([...strip, ...firstPositions])].slice(0, averagedModelTests)
     const limitedParts = {
       test: selectExamples(test, positions),
       local: local?.test ? { ...local, test: selectExamples(local.test, positions) } : local,
+      commonTest: commonTest && takeFirst(commonTest, averagedModelTests),
       strip: [...strip.keys()],
       maxLocalExamples: Math.min(localModelTests, maxLocalExamples),
     }
@@ -240,9 +242,25 @@ export class Evaluator {
   /** Tests this worker's local model, or what fine-tuning makes of it. */
   private async testLocalModel(model: Vector, communicator: Communicator, fineTune?: FineTuning) {
     const examples = this.selectLocalTest(communicator)
-    if (fineTune)
-      return fineTune((runner, parameters) => this.testModel(parameters, runner, examples))
-    return { ...(await this.testModel(model, this.parts.runner, examples)), tuned: null }
+    const test = async (runner: ModelRunner, parameters: Vector) => {
+      const result = await this.testModel(parameters, runner, examples)
+      if (!this.parts.hasOwnTestSet || communicator.size === 1) return result
+      // A worker's own test examples are as skewed as its shard. They give the personalized
+      // accuracy, and no other score.
+      const { personalizedAccuracy } = result.scores
+      const scores = await this.testOnCommonExamples(parameters, runner)
+      return { ...result, scores: { ...scores, personalizedAccuracy } }
+    }
+    return fineTune ? fineTune(test) : { ...(await test(this.parts.runner, model)), tuned: null }
+  }
+
+  /** A tab cannot read the test examples of the others, so its local model has no scores. */
+  private async testOnCommonExamples(model: Vector, runner: ModelRunner) {
+    const parts = { ...this.parts, runner }
+    const { commonTest, maxLocalExamples = Number.POSITIVE_INFINITY } = parts
+    if (!commonTest) return withheldLocalResults
+    const count = Math.min(commonTest.labels.length, maxLocalExamples)
+    return computeMetrics(parts, await scoreModel(parts, model, 0, count, commonTest))
   }
 
   private selectLocalTest(communicator: Communicator): Examples {
@@ -362,6 +380,8 @@ export class Evaluator {
         averagedR2: metrics.r2,
         averagedRmse: metrics.rmse,
         averagedMae: metrics.mae,
+        // With differential privacy, a few examples may leave none to test on.
+        ...(score.tested === 0 && nullAveragedScores),
         ...agreement,
         drift: this.drift.measure(own.model, mean.model.values, communicator.size),
       },
@@ -399,6 +419,9 @@ export class Evaluator {
     )
   }
 }
+
+const takeFirst = (examples: Examples, count: number) =>
+  selectExamples(examples, [...examples.labels.subarray(0, count).keys()])
 
 const nullAveragedScores = {
   averagedAccuracy: null,

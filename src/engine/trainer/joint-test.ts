@@ -6,6 +6,7 @@
 
 import type { Vector } from '../base/vector.ts'
 import type { ClientSample } from '../data/clients.ts'
+import type { Examples } from '../data/shard.ts'
 import type { Communicator } from './communicator.ts'
 import {
   borrowVector,
@@ -23,6 +24,8 @@ export interface JointTestParts extends ScoringParts, VectorParts {
   strip: number[]
   /** whether each worker has test images of its own, and so tests on all of them */
   hasOwnTestSet?: boolean
+  /** With `hasOwnTestSet`: the test examples of all workers, if this worker can read them. */
+  commonTest?: Examples
   /**
    * This worker's number, if its test results must not be sent. The averaged model's score is then
    * that on this worker's test examples alone.
@@ -49,25 +52,28 @@ export async function testAveraged(
   communicator: Communicator,
   { knownScore, trainingLoss }: { knownScore?: Score; trainingLoss?: LossTotal },
 ) {
-  const { test, hasOwnTestSet, runner } = parts
+  const { test, hasOwnTestSet, commonTest, runner } = parts
   const { own, mean } = vectors
   const { rank, size: workerCount } = communicator
   const testImageCount = test.labels.length
   const [first, end] = hasOwnTestSet
     ? [0, testImageCount]
     : findTestRange(testImageCount, rank, parts.firstWorkerTestsAlone ? 1 : workerCount)
-  const ownScore =
-    knownScore ??
-    (await borrowVector(parts, async (averaged) => {
-      /**
-       * Some algorithms want to be tested at other parameters than their model. `point` has those.
-       */
+  const scoreAveraged = (examples: Examples, [from, to]: number[]) =>
+    borrowVector(parts, async (averaged) => {
+      // Some algorithms want to be tested at other parameters than their model. `point` has those.
       averaged.write((mean.point ?? mean.model).values)
       if (mean.state) runner.state?.write(mean.state.values)
-      const score = await scoreModel(parts, averaged, first, end)
+      const score = await scoreModel(parts, averaged, from, to, examples)
       if (own.state) runner.state?.write(own.state)
       return score
-    }))
+    })
+  const ownScore = knownScore ?? (await scoreAveraged(test, [first, end]))
+  // With its personal tensors, a worker would score on its own examples as a personalized model.
+  const sharedScore =
+    commonTest && parts.firstWorkerTestsAlone
+      ? await scoreAveraged(commonTest, findTestRange(commonTest.labels.length, rank, 1))
+      : ownScore
   // Each image of the strip is in the part of one worker only. The others add zeros for it, so the
   // sum is that worker's prediction.
   const stripPredictions = selectPredictions(
@@ -77,11 +83,11 @@ export async function testAveraged(
   const consensusTerms = listConsensusTerms(vectors)
   const poolsScores = parts.soleTester === undefined
   const means = await averageLists(communicator, {
-    lossSum: poolsScores ? [ownScore.lossSum] : [],
-    tested: poolsScores ? [ownScore.tested] : [],
+    lossSum: poolsScores ? [sharedScore.lossSum] : [],
+    tested: poolsScores ? [sharedScore.tested] : [],
     ...consensusTerms,
-    errors: poolsScores ? ownScore.errors : [],
-    confusion: poolsScores ? ownScore.confusion : [],
+    errors: poolsScores ? sharedScore.errors : [],
+    confusion: poolsScores ? sharedScore.confusion : [],
     trainingLoss: trainingLoss ? [trainingLoss.sum, trainingLoss.count] : [],
     classes: hasOwnTestSet ? [] : stripPredictions.classes,
     probabilities: hasOwnTestSet ? [] : stripPredictions.probabilities,

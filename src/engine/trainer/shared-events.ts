@@ -9,7 +9,7 @@ import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { EvaluationEvent, MetricEvent } from './events.ts'
 
-const withheldLocalResults = {
+export const withheldLocalResults = {
   accuracy: Number.NaN,
   loss: Number.NaN,
   classAccuracy: [],

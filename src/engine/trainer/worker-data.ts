@@ -24,6 +24,8 @@ export interface WorkerData extends DataShape {
   targetDeviation?: number
   /** False if all workers have the same test images. */
   hasOwnTestSet: boolean
+  /** With `hasOwnTestSet`, in a simulation: the test examples of all workers, in random order. */
+  commonTest?: Examples
   /** counts[worker][class]. A worker that knows only its own counts has 0 for the others. */
   counts: number[][]
   /** This worker's own distribution, for the personalized accuracy. */

@@ -24,14 +24,20 @@ import {
   getDataNouns,
   getModality,
   hasDpOnOwnData,
+  type ImageShape,
   LabError,
+  type RunConfig,
+  randomStream,
   resolveInputFormat,
   resolveRawDataFormat,
+  selectExamples,
+  shuffle,
   sum,
   type WorkerData,
 } from '../../../engine/index.ts'
 import { countImagesToEmbed } from '../embeddings/duration.ts'
 import { addEmbeddingProgress, type EmbedAll, openEmbedder } from '../embeddings/embeddings.ts'
+import { concatExamples } from '../pipeline/concat-examples.ts'
 import { computeExamplesFingerprint } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
@@ -43,7 +49,7 @@ export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
         loadWeights: dataAccess.loadBackbone,
       })
     : createDatasetLoader(dataAccess)
-  if (!getModality(config).needsBackbone) return { load }
+  if (!getModality(config).needsBackbone) return { load: addCommonTest(load, run) }
   const totalImages = examplesByWorker
     ? sum(examplesByWorker.map((examples) => examples?.labels.length ?? 0))
     : countImagesToEmbed(config)
@@ -54,14 +60,54 @@ export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
       )
     : embed
   return {
-    load: async (request) => embedWorkerData(await load(request), request, embedWithProgress),
+    load: addCommonTest(
+      async (request) => embedWorkerData(await load(request), request, embedWithProgress),
+      run,
+      (test) => embedExamples(test, resolveRawDataFormat(config).imageShape, embed),
+    ),
     reportsProgress: true,
     close,
   }
 }
 
+/**
+ * Gives simulated workers the test examples of all, on which their local models are tested.
+ * @param toInputs turns examples into what the model reads
+ */
+function addCommonTest(
+  load: DataLoader,
+  { config, userExamples, simulation }: DataRun,
+  toInputs = async (test: Examples) => test,
+): DataLoader {
+  if (!simulation || !userExamples || config.workers === 1) return load
+  const buildCommonTest = async (request: DataRequest) => {
+    const tests: Examples[] = []
+    for (const [worker, examples] of userExamples.entries()) {
+      const { test } = splitExamples(examples ?? undefined, getSplitSettings(request), worker)
+      tests.push(await toInputs(test))
+    }
+    const allTests = concatExamples(tests)
+    // A local model may be tested on the first ones only, which must be a fair sample.
+    const order = shuffle([...allTests.labels.keys()], randomStream(config.seed, 'common test'))
+    return selectExamples(allTests, order)
+  }
+  let commonTest: Promise<Examples> | undefined
+  return async (request) => {
+    const data = await load(request)
+    commonTest ??= buildCommonTest(request)
+    return { ...data, commonTest: await commonTest }
+  }
+}
+
+/**
+ * With differential privacy, only a checkpoint of these very examples keeps the split of an earlier
+ * release. A host cannot ask for it through the settings.
+ */
+const getSplitSettings = ({ config, expectedIdentity }: DataRequest): RunConfig =>
+  expectedIdentity || !hasDpOnOwnData(config) ? config : { ...config, earlierTrainer: undefined }
+
 function buildWorkerData(request: DataRequest, examples: Examples | undefined): WorkerData {
-  const { config, worker, expectedIdentity } = request
+  const { config, worker } = request
   const identity = examples && checkIdentity(request, examples)
   const format = resolveRawDataFormat(config)
   const { imageShape, layout } = format
@@ -69,10 +115,7 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
   const classCountsByWorker = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
     new Array<number>(classCount).fill(0),
   )
-  // With differential privacy, only a checkpoint of these very examples keeps the split of an
-  // earlier release. A host cannot ask for it through the settings.
-  const splitSettings =
-    expectedIdentity || !hasDpOnOwnData(config) ? config : { ...config, earlierTrainer: undefined }
+  const splitSettings = getSplitSettings(request)
   const { shard, test } = splitExamples(examples, splitSettings, worker)
   if (examples) classCountsByWorker[worker] = countExamplesByClass(examples.labels, classCount)
   return withFeatureSkew(config, worker, {
@@ -124,30 +167,35 @@ function checkIdentity(
   )
 }
 
+/**
+ * Embeddings that were computed earlier are reused. Otherwise, the images at the backbone's
+ * resolution are preferred.
+ */
+async function embedExamples(
+  { images, labels, embeddings, backboneImages }: Examples,
+  imageShape: ImageShape,
+  embed: EmbedAll,
+  onProgress: (fraction: number) => void = () => {},
+): Promise<Examples> {
+  const shape = backboneImages ? backbone.input.imageShape : imageShape
+  return {
+    labels,
+    images: embeddings ?? (await embed(backboneImages ?? images, shape, onProgress)),
+  }
+}
+
 async function embedWorkerData(
   data: WorkerData,
   { config, onProgress }: DataRequest,
   embed: EmbedAll,
 ): Promise<WorkerData> {
   const totalImages = data.shard.labels.length + data.test.labels.length
-  // Embeddings that were computed earlier are reused. Otherwise, the images at the backbone's
-  // resolution are preferred.
-  const embedExamples = async (
-    { images, labels, embeddings, backboneImages }: Examples,
-    countBefore: number,
-  ) => ({
-    labels,
-    images:
-      embeddings ??
-      (await embed(
-        backboneImages ?? images,
-        backboneImages ? backbone.input.imageShape : data.imageShape,
-        (fraction) =>
-          onProgress?.('photos', (countBefore + fraction * labels.length) / totalImages),
-      )),
-  })
-  const shard = await embedExamples(data.shard, 0)
-  const test = await embedExamples(data.test, shard.labels.length)
+  const embedSide = (examples: Examples, countBefore: number) =>
+    embedExamples(examples, data.imageShape, embed, (fraction) =>
+      onProgress?.('photos', (countBefore + fraction * examples.labels.length) / totalImages),
+    )
+  const shard = await embedSide(data.shard, 0)
+  const test = await embedSide(data.test, shard.labels.length)
   const format = resolveInputFormat(config)
   return {
     ...data,

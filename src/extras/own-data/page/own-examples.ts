@@ -173,7 +173,7 @@ export async function prepareOwnDataLaunch(
 }
 
 /** @throws LabError `dataset` if the run's first model may have learned from any of the images */
-export function refuseUnknownSplit(config: RunConfig): void {
+function refuseUnknownSplit(config: RunConfig): void {
   const parent = findParentOnSameData(config)
   if (!parent || canSplitAnew(parent, config)) return
   const { isTest, labels } = buildOwnImageExamples(config)

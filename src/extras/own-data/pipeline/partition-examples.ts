@@ -164,7 +164,7 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     parentSplit &&
       `The model’s test ${examplesNoun} stay the same, and none that it has learned from becomes one.`,
     needsKnownSplit &&
-      `The model does not record its split, so the ${examplesNoun} are split anew. If it has already learned from some of them, test results are too good.`,
+      `It is not certain which of these ${examplesNoun} the model has learned from. If it has seen test ${examplesNoun}, results are too good.`,
   ].filter((note) => typeof note === 'string')
   const fingerprint = computePublicFingerprint(
     allExamples,
