@@ -238,6 +238,8 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   expect(first.loss).toBeLessThan(0.3)
   const other = readSafetensors(await readFile(file))
   other.weights[0] += 1
+  // Release 0.6.0 did not record the seed of the split.
+  delete other.provenance?.contentSplit
   await writeFile(file, writeSafetensors(other))
   await page.getByLabel('safetensors file of a model').setInputFiles(file)
   await expect(unknownSplit).toBeVisible()

@@ -579,7 +579,11 @@ export {
   type PrivacyBudget,
 } from './trainer/privacy-budget.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
-export { lacksLocalResults, toSharedEvent } from './trainer/shared-events.ts'
+export {
+  lacksLocalResults,
+  lacksPersonalizedResults,
+  toSharedEvent,
+} from './trainer/shared-events.ts'
 export { findReasonAgainstSketches } from './trainer/sketcher.ts'
 export {
   buildTrainedModel,

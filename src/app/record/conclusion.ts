@@ -86,6 +86,8 @@ export function describeConclusion(
   if (!evaluation.hasLocalResults && (end === 'stopped' || isLastEvaluation))
     return joinSentences([
       describeAveragedResult(config, evaluation),
+      evaluation.personalizedAccuracy &&
+        `The personalized accuracy of the local models, each on its worker’s own distribution, is ${formatWholePercent(evaluation.personalizedAccuracy.mean)}.`,
       ...listClassNotes(evaluation.classification, config),
       describePrivacyLoss(run),
     ])

@@ -14,6 +14,7 @@ import {
   getDataTraits,
   isAttacker,
   lacksLocalResults,
+  lacksPersonalizedResults,
   type RunConfig,
   resolveInputFormat,
 } from '../../engine/index.ts'
@@ -112,7 +113,7 @@ export function computeRunResult(
     loss: toScores('loss', averagedEvaluation.averagedLoss, Math.max),
     regression: summarizeRegression(averagedEvaluation, toScores),
     classification: summarizeClassification(averagedEvaluation),
-    personalizedAccuracy: evaluations.some(hidesPersonalized)
+    personalizedAccuracy: evaluations.some(lacksPersonalizedResults)
       ? null
       : summarizePersonalized(lastEvaluations),
     tested: summarizeTestSizes(hasLocalResults ? lastEvaluations : [], averagedEvaluation),
@@ -150,11 +151,6 @@ function summarizeClassification({
   const recall = classAccuracy.map((accuracy, label) => (support[label] > 0 ? accuracy : null))
   return { balancedAccuracy, recall, support }
 }
-
-/** Whether a protection keeps the personalized accuracies of other workers in their tabs. */
-const hidesPersonalized = (event: EvaluationEvent) =>
-  lacksLocalResults(event) &&
-  (event.personalizedAccuracy === null || event.averagedTestedBy !== null)
 
 function summarizePersonalized(
   evaluations: readonly EvaluationEvent[],

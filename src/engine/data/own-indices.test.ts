@@ -256,18 +256,19 @@ describe('of own images', () => {
     ])
   })
 
-  it('a model keeps its test images with the same indices, and warns if the indices differ', async () => {
-    const { provenance } = await prepareUserDataRun(source, own([upTo(8, 4), upTo(8, 12)]))
-    const notesWith = async (chosen: object) =>
-      (
-        await prepareUserDataRun(source, chosen, {
-          detectedValues: { parent: JSON.stringify(provenance) },
-        })
-      ).notes.join()
-    expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain(
-      'its test images stay the same',
+  it('a model keeps its test images, also with other indices', async () => {
+    const { provenance, getTestPositions } = await prepareUserDataRun(
+      source,
+      own([upTo(8, 4), upTo(8, 12)]),
     )
-    expect(await notesWith({ workers: 2 })).toContain('These images, or their indices, differ')
+    const next = await prepareUserDataRun(
+      source,
+      { workers: 2, partition: 'iid', seed: 7 },
+      { detectedValues: { parent: JSON.stringify(provenance) } },
+    )
+    const sharedTests = [...next.getTestPositions()].filter((position) => position >= 4)
+    expect(sharedTests).not.toEqual([])
+    expect([...getTestPositions()]).toEqual(expect.arrayContaining(sharedTests))
   })
 
   it('each worker is tested on its own test split', async () => {

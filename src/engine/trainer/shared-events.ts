@@ -48,3 +48,8 @@ export function toSharedEvent(config: RunConfig, event: MetricEvent): MetricEven
 /** Whether an evaluation shows that this tab lacks the results of other workers' local models. */
 export const lacksLocalResults = ({ accuracy, averagedTestedBy }: EvaluationEvent): boolean =>
   Number.isNaN(accuracy) || averagedTestedBy !== null
+
+/** Whether a protection also keeps the personalized accuracies of other workers in their tabs. */
+export const lacksPersonalizedResults = (event: EvaluationEvent): boolean =>
+  lacksLocalResults(event) &&
+  (event.personalizedAccuracy === null || event.averagedTestedBy !== null)

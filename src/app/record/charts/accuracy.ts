@@ -27,7 +27,7 @@ export const accuracyChart: Chart = {
   name: 'accuracy',
   appliesTo: 'classification',
   title: 'Test accuracy',
-  help: 'Share of test examples that a model gets right. Each worker tests its local model; the averaged model is the mean of all of them. With differential privacy on your own data, each tab sees only the results on its own test examples. The band is the averaged model’s 95 % confidence interval, which is wide where few examples were tested.',
+  help: 'Share of test examples that a model gets right. Each worker tests its local model; the averaged model is the mean of all of them. In a room with your own data, only the averaged model can be tested on the examples of all. With differential privacy, each tab sees only the results on its own test examples. The band is the averaged model’s 95 % confidence interval, which is wide where few examples were tested.',
   y: { ...percentAxis, fromZero: true },
   marksBatchNormFreeze: true,
   canSmooth: true,

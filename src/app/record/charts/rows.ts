@@ -8,6 +8,7 @@ import {
   computeMean,
   isAttacker,
   lacksLocalResults,
+  lacksPersonalizedResults,
   type RunConfig,
 } from '../../../engine/index.ts'
 import { type ChartLine, hasValue, type LineStyle } from '../../../library/index.ts'
@@ -209,9 +210,11 @@ export function buildResultRows(
   const honestKeys = metrics
     .listWorkers()
     .flatMap(({ rank }) => (config && isAttacker(config, rank) ? [] : workerKey(rank)))
+  const lacksResults =
+    localColumn === 'personalizedAccuracy' ? lacksPersonalizedResults : lacksLocalResults
   const hasLocalResults = !metrics
     .lastEvents()
-    .some((event) => event.type === 'evaluation' && lacksLocalResults(event))
+    .some((event) => event.type === 'evaluation' && lacksResults(event))
   const buildRowAt = (step: number): ChartRow => {
     const row = buildEvaluationRow(metrics, axis, localColumn, step, factor)
     const averagedResult = averagedColumn && readSharedValue(metrics, step, averagedColumn)

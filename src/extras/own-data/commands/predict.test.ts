@@ -41,9 +41,9 @@ it('classifies a folder, and evaluates images of one class', { timeout: 120_000 
     writeGrayImage(`images/light/${i}.png`, 255 - 10 * i)
   }
   const model = train(`folder:${path.join(root, 'images')}`, '--steps 2 --batch-size 4')
-  const newImages = [2, 10].map((i) => writeGrayImage(`new/light/${i}.png`, 230 + i))
-  writeFile('new/notes.md', 'Two more.')
-  const folder = path.join(root, 'new')
+  const newImages = [2, 10].map((i) => writeGrayImage(`test/light/${i}.png`, 230 + i))
+  writeFile('test/notes.md', 'Two more.')
+  const folder = path.join(root, 'test')
 
   const { stdout, status } = lab('predict', model, folder, '--json')
   const answers = stdout

@@ -9,6 +9,7 @@ import {
   openBackend,
   parseRunConfig,
   shapes10,
+  sum,
 } from '../../../engine/index.ts'
 import { classify } from '../inference/classify.ts'
 import { splitExamples } from '../pipeline/split.ts'
@@ -83,12 +84,12 @@ it('workers train together on their own images, and metrics are pooled over thei
     const together = await right(averaged, rank)
     hits += together.hits
     count += together.count
-    const alone = await right(own, rank)
+    const alone = await Promise.all([0, 1, 2].map((owner) => right(own, owner)))
     expect(evaluations.find((event) => event.rank === rank)?.accuracy).toBeCloseTo(
-      alone.hits / alone.count,
+      sum(alone.map(({ hits }) => hits)) / sum(alone.map(({ count }) => count)),
     )
   }
-  expect(count).toBe(4 + 1 + 1 + 5 + 1 + 4)
+  expect(count).toBe(16)
   expect(evaluations.map(({ averagedAccuracy }) => averagedAccuracy)).toEqual(
     Array(3).fill(hits / count),
   )

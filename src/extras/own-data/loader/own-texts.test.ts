@@ -9,6 +9,7 @@ import {
   openBackend,
   PASSAGE_BYTES,
   parseRunConfig,
+  randomStream,
   splitIntoPassages,
 } from '../../../engine/index.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
@@ -75,12 +76,16 @@ it('workers with much and little text learn from all texts, and are tested on he
 })
 
 it('holds out only as many passages of a long text as are evaluated', () => {
+  const text = textOf('long ', 1_000)
+  const random = randomStream(1, 'text')
   const { shard, test } = splitExamples(
-    textOf('long ', 1_000),
+    { ...text, images: text.images.map(() => 97 + random.integer(26)) },
     parseRunConfig({ ...config, testImages: 60 }),
     0,
   )
-  expect([shard.labels.length, test.labels.length]).toEqual([980, 20])
+  // Each of the three workers is expected to hold out 20, with a standard deviation of 4.4.
+  expect(Math.abs(test.labels.length - 20)).toBeLessThan(10)
+  expect(shard.labels.length + test.labels.length).toBe(1_000)
 })
 
 it('says what is missing', async () => {

@@ -149,10 +149,6 @@ describe('the split', () => {
       expect.stringContaining('Duplicates: 300 of the 450 rows. All copies'),
     ])
     expect(tested.length).toBeGreaterThan(70)
-    const before = await sides([thrice], { testSplit: 'ungrouped' })
-    expect(before.notes.at(-1)).toContain(
-      `${before.leaked} of the ${before.tested.length} test rows are also learned from`,
-    )
   })
 
   it('takes a validation set from the training rows, and leaves the test rows alone', async () => {

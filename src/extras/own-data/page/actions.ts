@@ -6,6 +6,7 @@ import { parseRunConfig, type RunConfigInput, type TrainedModel } from '../../..
 import { chooseColumns } from '../room/index.ts'
 import { nameClass, removeClass } from '../room/taught-classes.ts'
 import type { ColumnChoice } from '../tables/column-choice.ts'
+import { refuseUnknownSplit } from './own-examples.ts'
 import { configureTables, useNextTables } from './tables/room-tables.ts'
 import { protectLaunch } from './terms/protect-launch.ts'
 
@@ -47,6 +48,7 @@ const createDataActions = ({ tab, launch, start }: LabActions) => ({
         ...protectLaunch({ config: input, simulated: false }, tab),
         parent: formatParentSetting(trained),
       })
+      if (config.dataset === 'own') refuseUnknownSplit(config)
       return tab.coordinator.start(config, createWorkersFromModel(trained, config))
     }),
 })

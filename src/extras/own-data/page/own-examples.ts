@@ -164,8 +164,6 @@ export async function prepareOwnDataLaunch(
     }
   if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
     config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }
-  if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
-    refuseUnknownSplit(parseRunConfig(config))
   if (!isSimulated) return { ...launch, config }
   const fullConfig = parseRunConfig(config)
   if (earlierClassCounts) checkSameExampleCount(fullConfig, sum(earlierClassCounts.flat()))
@@ -173,7 +171,7 @@ export async function prepareOwnDataLaunch(
 }
 
 /** @throws LabError `dataset` if the run's first model may have learned from any of the images */
-function refuseUnknownSplit(config: RunConfig): void {
+export function refuseUnknownSplit(config: RunConfig): void {
   const parent = findParentOnSameData(config)
   if (!parent || canSplitAnew(parent, config)) return
   const { isTest, labels } = buildOwnImageExamples(config)

@@ -98,8 +98,8 @@ it('ignores the given split in a pooled run, with its stored settings, and in ru
     testSplit: 'pooled',
     trainImages: 24,
   })
-  expect(sidesOf(old).allLearned).toHaveLength(24)
-  expect(old.notes.join()).toContain('are used together; a fifth of all is set aside to test')
+  expect(sidesOf(old).allLearned).toHaveLength(25)
+  expect(old.notes.join()).toContain('are used together; about a fifth of all is set aside to test')
   const config = path.join(root, 'config.json')
   writeFileSync(config, JSON.stringify(toStoredConfig(old.config)))
   expect(sidesOf(await prepareRunFromFlags({ dataset: flags.dataset, config }))).toEqual(

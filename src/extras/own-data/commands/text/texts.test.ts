@@ -73,7 +73,7 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
 
   expect((await read(folder)).config.workers).toBe(4)
   const mixed = await read(folder, { workers: '4', partition: 'iid' })
-  expect(mixed.dealt.map(({ labels }) => labels.length)).toEqual([10, 10, 15, 13]) // 12 each, before equal passages move together
+  expect(mixed.dealt.map(({ labels }) => labels.length)).toEqual([12, 12, 12, 12])
 })
 
 it('leaves out authors with too little text if each author has a worker', async () => {

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import { useLab } from '../../../../app/api/lab.ts'
-import { formatParentSetting } from '../../../../cluster/index.ts'
+import { formatParentSetting, toModelWithProvenance } from '../../../../cluster/index.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import { splitExamples } from '../../pipeline/split.ts'
 import { buildSimulatedShards, offerTabExamples } from '../own-examples.ts'
@@ -82,5 +82,24 @@ test('a model that has learned from all images asks for new ones', () => {
   replaceOwnImages(
     useOwnImages.getState().pictures.filter(({ bytes }) => trained.includes(bytes[0])),
   )
-  expect(() => teach([], 2, 1)).toThrow('has learned from all 32; add some new ones')
+  expect(() => teach([], 2, 1)).toThrow(`has learned from all ${trained.length}; add some new ones`)
+})
+
+test('a model from another browser is tested on no image that it has learned, or is refused', () => {
+  const { trained } = teach(range(0, 40), 1)
+  const settings = { dataset: 'own', classNames: ['a', 'b'] } as const
+  const model = toModelWithProvenance(parseRunConfig({ ...settings, seed: 1 }), Float32Array.of(1))
+  const continueFrom = (parent: typeof model) => {
+    // These copies are other objects, of which this browser remembers nothing.
+    replaceOwnImages([])
+    for (const shade of range(0, 41).reverse()) addOwnImages('ab'[shade % 2], [createImage(shade)])
+    const config = parseRunConfig({ ...settings, seed: 2, parent: formatParentSetting(parent) })
+    const { images, labels } = splitExamples(offerTabExamples(config, 0), config, 0).test
+    return [...labels.keys()].map((i) => images[i * IMAGE_BYTES])
+  }
+  expect(continueFrom(model)).not.toEqual([])
+  expect(continueFrom(model).filter((shade) => trained.includes(shade))).toEqual([])
+  expect(() => continueFrom({ ...model, provenance: { dataset: 'own' } })).toThrow(
+    'Give a test set',
+  )
 })
