@@ -506,6 +506,7 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 // One worker's training loop, what it needs of the network, and the events that it reports.
 
 export { listTransfers } from './algorithms/transfers.ts'
+export { createRunner, foldStandardization } from './backends/standardized-runner.ts'
 export { countDpPasses } from './data/dp-batches.ts'
 export { USER_DATA_TEST_SHARE } from './data/shard.ts'
 export {

@@ -11,6 +11,7 @@
 import {
   buildBaseModel,
   copyToLayout,
+  foldStandardization,
   getSharedInitialParameters,
   getSharedPart,
   hasFrozen,
@@ -95,11 +96,16 @@ export async function buildRunModel(
   loadWeights?: WorkerData['loadWeights'],
 ): Promise<RunModel> {
   const groupedModel = withGroups(ungroupedModel, config)
+  // A file has no settings, so it gets the weights that the setting has produced.
+  const toPlain = (parameters: Float32Array) =>
+    config.weightStandardization === 'none'
+      ? parameters
+      : foldStandardization(groupedModel, parameters)
   if (groupedModel === ungroupedModel && !ungroupedModel.base)
     return {
       model: ungroupedModel,
       start: initialParameters,
-      toFileWeights: ({ parameters, state }) => joinWeights(parameters, state),
+      toFileWeights: ({ parameters, state }) => joinWeights(toPlain(parameters), state),
     }
   const checksum = crc32(
     new Uint8Array(
@@ -134,7 +140,7 @@ export async function buildRunModel(
     toFileWeights: ({ parameters, state }) =>
       joinWeights(
         copyToLayout(
-          parameters,
+          toPlain(parameters),
           groupedModel.parameters,
           ungroupedModel.parameters,
           initialParameters.slice(),

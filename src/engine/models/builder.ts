@@ -18,9 +18,11 @@ import {
   type Node,
   type Parameter,
   type SlidingWindow,
+  type Standardization,
   type StateSlot,
   WHITENING_SIDE,
 } from './types.ts'
+import { standardizationByName } from './weight-standardization.ts'
 
 /** The index of a node in the graph, which other layers take as input. */
 export type Wire = number
@@ -86,7 +88,13 @@ export class ModelBuilder {
   conv(
     name: string,
     x: Wire,
-    options: WindowOptions & { out: number; groups?: number; weight?: Init; bias?: Init },
+    options: WindowOptions & {
+      out: number
+      groups?: number
+      weight?: Init
+      bias?: Init
+      standardization?: Standardization
+    },
   ): Wire {
     const { out, groups = 1, bias } = options
     const { window, sides: outputSides, channels } = this.resolveWindow(name, x, options)
@@ -103,9 +111,19 @@ export class ModelBuilder {
         : (options.weight ?? { kind: 'normal', std: Math.sqrt(2 / (kernelArea * out)) })
     const weight = this.parameter(`${name}.weight`, [...window.kernel, inputsPerGroup, out], init)
     const biasParameter = bias ? this.parameter(`${name}.bias`, [out], bias) : null
+    const { weightStandardization: kind } = this.extras
+    // Centering would erase a filter of a single value.
+    const { standardization = kind && weight.size > out && standardizationByName[kind] } = options
     return this.node(
       name,
-      { op: 'conv', weight, bias: biasParameter, groups, ...window },
+      {
+        op: 'conv',
+        weight,
+        bias: biasParameter,
+        groups,
+        ...window,
+        ...(standardization && { standardization }),
+      },
       [x],
       [...outputSides, out],
     )

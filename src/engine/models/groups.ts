@@ -153,9 +153,9 @@ export function layOutByGroups(
     for (const tensor of layerParameters) tensor.group = getGroup(tensor.name)
     followsTrainedLayer ||= layerParameters.some(isTrained)
     // A layer moves to the base if all its tensors are frozen and untied, and the backward pass can
-    // do without their gradients.
+    // do without their gradients. Kernels read the base as it is, so nothing in it is standardized.
     const canBeInBase =
-      OPS_WITH_OPTIONAL_GRADIENT.includes(layer.op) ||
+      (OPS_WITH_OPTIONAL_GRADIENT.includes(layer.op) && !('standardization' in layer)) ||
       (layer.op === 'tokens' && !followsTrainedLayer)
     if (!canBeInBase || layerParameters.some((tensor) => isTrained(tensor) || tensor.isTied))
       parameters.push(...layerParameters.filter((tensor) => !parameters.includes(tensor)))

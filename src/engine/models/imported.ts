@@ -64,7 +64,12 @@ const createStepSchema = <const Ops extends readonly string[], Fields extends z.
   })
 
 const stepSchema = z.discriminatedUnion('op', [
-  createStepSchema(['conv'], { out: countSchema, groups: countSchema, ...windowFields }),
+  createStepSchema(['conv'], {
+    out: countSchema,
+    groups: countSchema,
+    ...windowFields,
+    standardization: z.optional(z.strictObject({ epsilon: z.optional(epsilonSchema) })),
+  }),
   createStepSchema(['dense'], { out: countSchema }),
   createStepSchema(['pool'], {
     kind: z.enum(['max', 'mean']),
@@ -159,6 +164,8 @@ export const isImported = ({ model, layers }: { model?: string; layers?: string 
  */
 export const hasFixedTensors = (layers = ''): boolean => /"(frozen|kept)"\s*:/.test(layers)
 
+export const hasStandardizedWeights = (layers = ''): boolean => /"standardization"\s*:/.test(layers)
+
 /** Whether the value that a user has given as the model is the path of an ONNX file. */
 export const isOnnxFile = (model: unknown): model is string =>
   typeof model === 'string' && /\.onnx$/i.test(model)
@@ -236,7 +243,8 @@ export const countHeadClasses = ({ out }: Head): number => Math.max(2, out)
 export function buildImportedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const graph = readLayerGraph(extras.layers)
   const { file, frozen = [], kept: unusedTensors = [] } = graph
-  const builder = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
+  const { biasRate, weightStandardization } = extras
+  const builder = new ModelBuilder(imageShape, { biasRate, weightStandardization })
   const wires = [adaptInput(builder, graph, extras.pixels)]
   for (const step of resizeHead(graph, classes)) {
     builder.nameOverrides = (step.tensors ?? []).map(([name]) => name)

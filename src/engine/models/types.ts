@@ -94,12 +94,26 @@ export interface SlidingWindow {
 }
 
 /**
+ * A convolution centers its filters, and with an `epsilon` also scales them to the norm 1
+ * (weight-standardization.ts).
+ */
+export interface Standardization {
+  epsilon?: number
+}
+
+/**
  * What a layer computes. Convolution weights are [kernel row, kernel column, in / groups, out],
  * dense weights [in, out].
  */
 export type Layer =
   | { op: 'input' }
-  | ({ op: 'conv'; weight: Parameter; bias: Parameter | null; groups: number } & SlidingWindow)
+  | ({
+      op: 'conv'
+      weight: Parameter
+      bias: Parameter | null
+      groups: number
+      standardization?: Standardization
+    } & SlidingWindow)
   /**
    * Turns every square of 2 x 2 pixels, also those that reach beyond the upper and left edge, into
    * its principal components, each with variance 1, and their negatives. The filters [2, 2, in,
@@ -241,6 +255,7 @@ export interface ModelExtras {
   whitening?: boolean
   /** Whether 3x3 convolutions are initialized as the identity. */
   identity?: boolean
+  weightStandardization?: 'center' | 'full'
   /** A factor on the learning rate of the biases of normalization layers. */
   biasRate?: number
   /** the share of each label that is divided among all classes */

@@ -5,6 +5,7 @@
  */
 
 import { withCompression } from '../algorithms/compressed/updates.ts'
+import { withGossipMomentum } from '../algorithms/gossip-momentum.ts'
 import { findAlgorithm, findPartnerKind, stepsPerRound } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
@@ -159,7 +160,13 @@ export function findExchangeGraph({
 }
 
 export const getAlgorithmWithCompression = (config: RunConfig): AlgorithmDefinition =>
-  withCompression(findAlgorithm(config.algorithm) as AlgorithmDefinition, config)
+  withCompression(
+    withGossipMomentum(
+      findAlgorithm(config.algorithm) as AlgorithmDefinition,
+      config.gossipMomentum,
+    ),
+    config,
+  )
 
 /**
  * Returns the most examples on which all local models together are tested, if the setting

@@ -7,6 +7,7 @@
  */
 
 import { sliceBatch, splitForEvaluation } from '../backends/parts.ts'
+import { createRunner } from '../backends/standardized-runner.ts'
 import type { Backend, LayerInput, ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Examples } from '../data/shard.ts'
@@ -44,7 +45,7 @@ export async function calibrate(parts: CalibrationParts, parameters: Vector): Pr
   const batches = splitIntoBatches(parts)
   // A temporary runner gets the new statistics layer by layer. The worker's own runner keeps the
   // old ones until all layers are measured.
-  const runner = parts.backend.runner(model)
+  const runner = createRunner(parts.backend, model)
   const pausedPasses = batches
     .slice(0, countPausableBatches(model))
     .map((batch) => runner.beginPass(parameters, batch))

@@ -7,6 +7,7 @@
 
 import { choosePull } from '../algorithms/pull.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
+import { createRunner } from '../backends/standardized-runner.ts'
 import type { Backend, BackendChoice, ModelRunner, SelfTest } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
 import { createWorkerCompressors } from '../compression/index.ts'
@@ -107,7 +108,7 @@ export class DeviceLoader {
       toFileWeights,
     } = this.options
     // The full runner has all tensors, including personal and frozen ones.
-    const fullRunner = this.backend.runner(this.options.model)
+    const fullRunner = createRunner(this.backend, this.options.model)
     // DP-SGD computes the gradient of one example at a time.
     const selfTest = await fullRunner.prepare(
       findDpSgd(config) ? 1 : getWorkerBatchSize(config, worker),

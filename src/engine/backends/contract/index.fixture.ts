@@ -13,6 +13,7 @@ import { describePytorchContract } from './pytorch.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { describeTokensContract } from './tokens.fixture.ts'
 import { describeVectorContract } from './vector.fixture.ts'
+import { describeWeightStandardizationContract } from './weight-standardization.fixture.ts'
 
 /**
  * Tests whole networks and vectors on a device of the compiled engine.
@@ -27,6 +28,7 @@ export function describeBackendContract(target: Target, networks: 'all' | 'few')
   describeNetworksContract(target, networks)
   if (networks === 'all') describeGradientContract(target)
   describeVectorContract(target)
+  describeWeightStandardizationContract(target)
 }
 
 /**

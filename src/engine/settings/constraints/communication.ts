@@ -140,6 +140,11 @@ export const communicationConstraints: Constraint[] = [
   ),
   noteNoEffectIf('links', (run) => run.isSimulated && 'simulated workers have no links'),
   dropLenientlyIf(['topology', 'graph'], explainNoGossip),
+  dropStrictlyIf('gossipMomentum', explainNoGossip),
+  dropStrictlyIf(
+    'gossipMomentum',
+    algorithmLacks(({ compressible }) => compressible, 'has its own way of gossiping'),
+  ),
   refuseIf('topology', (run) => {
     const { title, topologies } = run.algorithmDefinition
     if (!topologies) return null

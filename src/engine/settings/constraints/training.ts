@@ -10,7 +10,7 @@ import { catchLabError } from '../../base/errors.ts'
 import { findUserData, modalities } from '../../modalities/index.ts'
 import { isPretrained } from '../../models/dinov2.ts'
 import { selectTensorNames } from '../../models/groups.ts'
-import { isImported } from '../../models/imported.ts'
+import { hasStandardizedWeights, isImported } from '../../models/imported.ts'
 import { buildUserModel, modelsWithBatchNorm } from '../../models/index.ts'
 import type { Group, Model } from '../../models/types.ts'
 import { optimizers } from '../../optimizers/index.ts'
@@ -95,7 +95,14 @@ export const trainingConstraints: Constraint[] = [
       run.modality.needsBackbone && 'the rows of the pretrained backbone have no pixels to whiten',
   ),
   dropIf(
-    ['whitening', 'identityInit', 'testTimeAugmentation', 'biasRate', 'ownModelTests'],
+    [
+      'whitening',
+      'identityInit',
+      'weightStandardization',
+      'testTimeAugmentation',
+      'biasRate',
+      'ownModelTests',
+    ],
     explainNonImageData,
   ),
   dropIf(
@@ -223,6 +230,19 @@ export const trainingConstraints: Constraint[] = [
       run.calibrationImages > 0 &&
       usesClientSampling(run) &&
       'allowed with clients: 0, because it takes a round of everybody for each layer',
+  ),
+  refuseIf(
+    'weightStandardization',
+    (run) =>
+      run.weightStandardization !== 'none' &&
+      (isPretrained(run.model) || hasStandardizedWeights(run.layers)) &&
+      'allowed with this model: none, because its file says how it uses its weights',
+  ),
+  noteNoEffectIf(
+    'weightStandardization',
+    (run) =>
+      modelLacksLayer(run, (layer) => layer.op === 'conv') &&
+      `${run.formatWithValue('model')} has no convolutions`,
   ),
   warnIf(
     'identityInit',

@@ -74,6 +74,12 @@ export const communicationSettings = {
     help: 'The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them',
     isBasic: true,
   },
+  gossipMomentum: {
+    schema: z.number().min(0).max(0.9).default(0),
+    help: 'Accelerated gossip: each round repeats this share of the last one’s change, which sends nothing more. It helps on large sparse graphs, where (1 - sqrt(spectral gap))^2 mixes fastest',
+    synonyms: 'heavy ball Chebyshev acceleration',
+    isFreeInLeaderboard: true,
+  },
   participation: {
     schema: z.number().positive().max(1).default(1),
     help: 'Partial participation: share of the workers that takes part in each round, drawn from the seed. In federated algorithms, the others rest; in gossip, they train on alone',

@@ -14,6 +14,7 @@ import { IMPORT_LIMITS, isImported } from '../../models/imported.ts'
 import { buildModel, type ModelName, modelNames } from '../../models/index.ts'
 import { DEFAULT_LAYERS } from '../../models/own-layers.ts'
 import type { DataShape, Lora, Model, ModelExtras } from '../../models/types.ts'
+import { weightStandardizations } from '../../models/weight-standardization.ts'
 import type { datasetNames } from './data.ts'
 import type { Setting } from './setting.ts'
 
@@ -58,6 +59,7 @@ export const canStartFromCifarWeights = ({
 function getModelExtras(run: {
   whitening: boolean
   identityInit: boolean
+  weightStandardization: (typeof weightStandardizations)[number]
   biasRate: number
   labelSmoothing: number
   table?: string
@@ -69,6 +71,9 @@ function getModelExtras(run: {
     ...getHeadOptions(parseTableLayout(run.table)),
     ...(run.whitening && { whitening: true }),
     ...(run.identityInit && { identity: true }),
+    ...(run.weightStandardization !== 'none' && {
+      weightStandardization: run.weightStandardization,
+    }),
     ...(run.biasRate !== 1 && { biasRate: run.biasRate }),
     ...(run.labelSmoothing > 0 &&
       !getHeadOptions(parseTableLayout(run.table)).regression && {
@@ -131,6 +136,12 @@ export const modelSettings = {
     schema: z.boolean().default(false),
     help: 'Identity (Dirac) initialization: 3x3 convolutions begin by passing on their input, instead of mixing it at random',
     label: 'Identity initialization',
+    isFreeInLeaderboard: true,
+  },
+  weightStandardization: {
+    schema: z.enum(weightStandardizations).default('none'),
+    help: 'center subtracts the mean from each filter of a convolution, and full also scales it to the norm 1. This helps most with GroupNorm. Exported models have the result as plain weights',
+    offValue: 'none',
     isFreeInLeaderboard: true,
   },
   startFrom: {

@@ -5,6 +5,7 @@
 
 import {
   buildTrainedModel,
+  foldStandardization,
   getModelModality,
   joinNames,
   LabError,
@@ -42,7 +43,10 @@ export function writeOnnx(trainedModel: TrainedModel): Uint8Array<ArrayBuffer> {
         addChannelConstant(std),
       ])
   const values = new Map(
-    listTensors(model, trainedModel.weights).map((tensor) => [tensor.name, tensor.values]),
+    listTensors(model, foldStandardization(model, trainedModel.weights)).map((tensor) => [
+      tensor.name,
+      tensor.values,
+    ]),
   )
   const logits = writeOnnxLayers(graph, model, values, input)
   const metadata = { model: trainedModel.model, classNames: joinNames(classNames, ',') }

@@ -9,6 +9,7 @@ import {
   type Backend,
   buildModel,
   computeProduct,
+  createRunner,
   type LayerGraph,
   listGraphTensors,
   listTensors,
@@ -159,7 +160,7 @@ async function recomputeWitness(
     labels: new Uint8Array(batchSize).map((_, i) => i % classCount),
     seeds: new Uint32Array(batchSize),
   }
-  const runner = backend.runner(model)
+  const runner = createRunner(backend, model)
   const [parameters, gradient] = [runner.space.zeros(), runner.space.zeros()]
   try {
     parameters.write(weights.subarray(0, model.size))

@@ -1,6 +1,7 @@
 import {
   type Backend,
   buildTrainedModel,
+  createRunner,
   type Model,
   type ModelRunner,
   openCpu,
@@ -42,7 +43,7 @@ export async function openModelOnCpu(
   if (!openedModels.has(bareModel)) backend.runner(model)
   openedModels.set(bareModel, model)
 
-  const runner = backend.runner(model)
+  const runner = createRunner(backend, model)
   const parameters = runner.space.zeros()
   parameters.write(trainedModel.weights.subarray(0, model.size))
   runner.state?.write(trainedModel.weights.subarray(model.size))
