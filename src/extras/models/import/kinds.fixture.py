@@ -83,6 +83,38 @@ def detached():
     return model
 
 
+def standardized():
+    """Weight standardization in the ways in which it is commonly written."""
+
+    def by_moments(w):
+        variance, mean = torch.var_mean(w, dim=[1, 2, 3], keepdim=True, unbiased=False)
+        return (w - mean) / torch.sqrt(variance + 1e-3)
+
+    def axis_by_axis(w):
+        w = w - w.mean(1, keepdim=True).mean(2, keepdim=True).mean(3, keepdim=True)
+        return w / (w.view(4, -1).std(dim=1).view(-1, 1, 1, 1) + 1e-5).expand_as(w)
+
+    def by_batch_norm(w, gain=None):
+        return F.batch_norm(w.reshape(1, 4, -1), None, None, gain, training=True, momentum=0.0, eps=1e-4).reshape_as(w)
+
+    def body(m, x):
+        centered = lambda w: w - w.mean((1, 2, 3), keepdim=True)
+        ways = [
+            by_moments,
+            axis_by_axis,
+            by_batch_norm,
+            lambda w: by_batch_norm(w, (m.gain * 0.2).view(-1)),
+            lambda w: m.gain * centered(w) * (w.var((1, 2, 3), keepdim=True) * 36 + 1e-4).rsqrt(),
+            centered,
+        ]
+        for layer, standardize in zip(m.convs, ways):
+            x = m.norm(F.conv2d(x, standardize(layer.weight), layer.bias, padding=1)).tanh()
+        return m.fc(pooled(x))
+
+    convs = nn.ModuleList([conv(3).requires_grad_(False)] + [conv() for _ in range(5)])
+    return Net(body, convs=convs, gain=nn.Parameter(torch.rand(4, 1, 1, 1) + 0.5), norm=nn.GroupNorm(2, 4), fc=nn.Linear(16, 10))
+
+
 def newer():
     def body(m, x):
         tokens = m.rms(F.silu(m.norm(m.conv(x))).flatten(2).transpose(1, 2)).unflatten(2, (2, 2)).transpose(1, 2)
@@ -109,6 +141,7 @@ if not IS_LEGACY:
     sizes = ViTConfig(image_size=8, patch_size=4, hidden_size=8, num_hidden_layers=1, num_attention_heads=2, intermediate_size=8, num_labels=10)
     divided = Net(lambda m, x: m.fc(F.avg_pool2d(x, 4, divisor_override=3).flatten(1)), fc=nn.Linear(12, 10))
     kinds |= {"transformers": (ViTForImageClassification(sizes), color), "divided": (divided, color), "opset-23": (newer(), color)}
+    kinds["standardized"] = (standardized(), color)
 
 if len(sys.argv) > 1:
     from safetensors.torch import load_file

@@ -13,6 +13,7 @@ import {
 import { getTargetBackend } from '../../../engine/backends/contract/target.fixture.ts'
 import {
   buildTrainedModel,
+  createRunner,
   readLayerGraph,
   resolveConfig,
   resolveInputFormat,
@@ -78,6 +79,7 @@ describe('the check against PyTorch’s recorded logits and gradients (the witne
     ...ofBoth('fine-tuned', 'tied', 'norms', 'flat', 'channels-last', 'gray-binary'),
     'transformers',
     'opset-23',
+    'standardized',
   ])('agrees for %s', async (name) => {
     expect(await notesOf(name)).toMatch(
       /matches PyTorch 2.*e-[5-9] in the logits, and \de-[4-9] in the worst gradient/,
@@ -188,6 +190,15 @@ describe('training', () => {
     ).toEqual([1, 16])
   })
 
+  it('weights that a file standardizes are trained and exported as they are stored', async () => {
+    const { changed } = await trained('standardized')
+    expect(changed).toEqual(expect.arrayContaining(['convs.1.weight', 'convs.5.weight', 'gain']))
+    expect(changed).not.toContain('convs.0.weight')
+    await expect(trained('standardized', { weightStandardization: 'full' })).rejects.toThrow(
+      'allowed with this model: none',
+    )
+  })
+
   it('a frozen head cannot start fresh', async () => {
     await expect(trained('fine-tuned', { dataset: 'cifar100' })).rejects.toThrow(
       'has 10 classes and the data 100',
@@ -199,7 +210,7 @@ describe('training', () => {
 const { Worker } = globalThis
 afterAll(() => Object.assign(globalThis, { Worker }))
 
-it.each(['fine-tuned', 'norms', 'tied'])(
+it.each(['fine-tuned', 'norms', 'tied', 'standardized'])(
   'onnxruntime computes the same with %s, also on scaled images',
   async (name) => {
     const { settings, buildInitialModel } = await open(name, { normalization: 'imagenet' })
@@ -209,7 +220,7 @@ it.each(['fine-tuned', 'norms', 'tied'])(
     const { probabilities } = await session.run({
       pixels: new Tensor(permuteAxes(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]),
     })
-    const runner = (await getTargetBackend('simd')).runner(buildTrainedModel(model))
+    const runner = createRunner(await getTargetBackend('simd'), buildTrainedModel(model))
     const x = runner.space.zeros()
     x.write(model.weights.subarray(0, x.size))
     runner.state?.write(model.weights.subarray(x.size))

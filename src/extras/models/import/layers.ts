@@ -19,6 +19,7 @@ import {
   type Activation,
   arrangeParameter,
   createOperandError,
+  type FilterTerm,
   getValueShape,
   type NodeContext,
   type Operator,
@@ -70,9 +71,20 @@ function readWindow(context: NodeContext, kernel = context.readNumbers('kernel_s
   }
 }
 
-function translateConv(context: NodeContext): Activation {
-  const x = context.getActivation(0)
+function translateConv(context: NodeContext): Value {
+  const filters = context.getInput(1)
+  if (filters.kind === 'filterTerm') return translateStandardizedConv(context, filters)
   const weight = context.getParameter(1)
+  return addConv(context, weight, readBias(context, weight.shape[0]))
+}
+
+function addConv(
+  context: NodeContext,
+  weight: Parameter,
+  bias: OriginalTensor[],
+  standardization?: { epsilon?: number },
+): Activation {
+  const x = context.getActivation(0)
   const [outputCount, inputsPerGroup, ...kernel] = weight.shape
   const window = readWindow(context, kernel)
   const groups = context.readNumber('group', 1)
@@ -83,8 +95,29 @@ function translateConv(context: NodeContext): Activation {
     out: outputCount,
     groups,
     ...window,
-    tensors: [arrangeParameter(weight, [2, 3, 1, 0]), ...readBias(context, outputCount)],
+    ...(standardization && { standardization }),
+    tensors: [arrangeParameter(weight, [2, 3, 1, 0]), ...bias],
   })
+}
+
+/** The lab's filters have the norm 1. Other factors, and then the bias, apply to the output. */
+function translateStandardizedConv(context: NodeContext, filters: FilterTerm): Value {
+  const { form, weight, shape, factor, offset, epsilon, gain } = filters
+  const isFinished = form === 'centered' || form === 'standardized'
+  if (!isFinished || offset !== 0 || String(shape) !== String(weight.shape))
+    throw createOperandError(filters)
+  const standardization = epsilon ? { epsilon: roundFloatAttribute(epsilon) } : {}
+  const perChannel = (parameter: Parameter): Parameter => ({
+    ...parameter,
+    shape: [shape[0], 1, 1],
+    axes: [parameter.tensor.shape.indexOf(shape[0]), null, null],
+  })
+  let output: Value = { ...addConv(context, weight, [], standardization), factor }
+  if (gain) output = combineValues(context, 'multiply', output, perChannel(gain))
+  const hasBias = readBias(context, shape[0]).length > 0
+  return hasBias
+    ? combineValues(context, 'add', output, perChannel(context.getParameter(2)))
+    : output
 }
 
 /**

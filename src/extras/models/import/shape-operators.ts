@@ -22,10 +22,12 @@ import {
   type Activation,
   createOperandError,
   getValueShape,
+  isConvolutionWeight,
   type NodeContext,
   type Operator,
   type Parameter,
   toActivation,
+  toFilterTerm,
   type Value,
 } from './values.ts'
 import {
@@ -47,16 +49,15 @@ function reshapeValue(x: Value, shape: number[]): Value {
     computeProduct(shape) !== computeProduct(inputShape)
   )
     throw createImportError(`cannot reshape [${inputShape}] to [${shape.slice(0, MAX_RANK + 1)}]`)
-  if (x.kind === 'constant' || x.kind === 'mask' || String(shape) === String(inputShape))
+  if (['constant', 'mask', 'filterTerm'].includes(x.kind) || String(shape) === String(inputShape))
     return 'shape' in x ? { ...x, shape } : x
   if (x.kind === 'activation') return { ...x, axes: regroupDimensions(x.axes.flat(), shape) }
   if (x.kind === 'pendingGroupNorm') return { ...x, x: reshapeValue(x.x, shape) as Activation }
   const isNonSingleton = (size: number) => size > 1
-  if (
-    x.kind !== 'parameter' ||
-    String(shape.filter(isNonSingleton)) !== String(inputShape.filter(isNonSingleton))
-  )
-    throw createOperandError(x)
+  const keepsAxes =
+    String(shape.filter(isNonSingleton)) === String(inputShape.filter(isNonSingleton))
+  if (!keepsAxes && isConvolutionWeight(x)) return { ...toFilterTerm(x), shape }
+  if (!keepsAxes || x.kind !== 'parameter') throw createOperandError(x)
   // A parameter may only gain or lose axes of size 1.
   const nonSingletonAxes = x.axes.filter((_, axis) => isNonSingleton(inputShape[axis]))
   const axes = shape.map((size) =>
@@ -366,6 +367,13 @@ export const shapeOperators: Record<string, Operator> = {
       ),
     ),
   Size: (context) => createConstant([], () => computeProduct(getValueShape(context.getInput(0)))),
+  // Exporters count the values of a variance with it.
+  ReduceProd(context) {
+    const { shape, values, isInteger } = context.getConstant(0)
+    if (shape.length > 1) throw createImportError(`multiplies up [${shape}]; allowed: a shape`)
+    const resultShape = context.readNumber('keepdims', 1) ? shape.map(() => 1) : []
+    return createConstant(resultShape, () => computeProduct(values), isInteger)
+  },
   Cast: (context) => castValue(context.getInput(0), isIntegerType(context.readNumber('to', 1))),
   CastLike: (context) =>
     castValue(

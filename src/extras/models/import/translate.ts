@@ -18,6 +18,7 @@ import {
   isIntegerType,
   readTensorAsConstant,
 } from './constants.ts'
+import { translateFilterNode } from './filter-terms.ts'
 import { findNeededNodes, type ModelInput } from './input-output.ts'
 import { layerOperators } from './layers.ts'
 import { normalizationOperators } from './normalizations.ts'
@@ -95,7 +96,21 @@ export function translateOnnxGraph(
   const steps = withErrorSubject('its output', () =>
     finishSteps(lookUpValue(outputName), translation),
   )
+  withErrorSubject('it', () => checkTiedFilters(steps))
   return { steps, createdTensors: translation.createdTensors, notes: [...translation.notes] }
+}
+
+/** A tensor is standardized for all layers that use it, so they must agree. */
+function checkTiedFilters(steps: GraphStep[]): void {
+  const standardizationByName = new Map<string, string>()
+  for (const step of steps) {
+    const [name] = step.tensors?.[0] ?? []
+    if (name === undefined) continue
+    const standardization = JSON.stringify((step.op === 'conv' && step.standardization) || null)
+    if ((standardizationByName.get(name) ?? standardization) !== standardization)
+      throw createImportError(`standardizes ${quoteValue(name)} for only some of its layers`)
+    standardizationByName.set(name, standardization)
+  }
 }
 
 /** Runs `work`, and puts the subject in front of the message of any LabError that it throws. */
@@ -123,7 +138,7 @@ function translateNode(context: NodeContext): Value | Value[] {
     inputs.every((input) => input && context.isFixed(input))
   const result = isFoldable
     ? foldPointwiseOperator(node.op, [...inputs.keys()].map(context.getConstant))
-    : operators.get(node.op)?.(context)
+    : (translateFilterNode(context) ?? operators.get(node.op)?.(context))
   if (!result) throw createOperandError(...inputs.filter((input) => input !== undefined))
   return result
 }

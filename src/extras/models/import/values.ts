@@ -49,6 +49,20 @@ export interface Parameter {
 }
 
 /**
+ * A value that is computed from the weights w of a convolution (filter-terms.ts). With c = w -
+ * mean(w) and n = sqrt(sum(c^2) + epsilon) for each filter, the forms are w, a sum of w, c, c^2 or a
+ * sum of it, n, 1 / n, and c / n. `gain` multiplies each filter by its own number.
+ */
+export interface FilterTerm extends PendingAffine {
+  kind: 'filterTerm'
+  form: 'weights' | 'sum' | 'centered' | 'squares' | 'norm' | 'inverseNorm' | 'standardized'
+  weight: Parameter
+  shape: number[]
+  epsilon?: number
+  gain?: Parameter
+}
+
+/**
  * A partly recognized pattern of several ONNX nodes that will become one layer. `valueDescriptions`
  * says what each kind is.
  */
@@ -78,12 +92,18 @@ type PartialPattern =
   | { kind: 'probabilities'; x: Activation }
 
 export type Value =
-  Constant | Parameter | Activation | PartialPattern | { kind: 'sequence'; parts: Value[] }
+  | Constant
+  | Parameter
+  | Activation
+  | FilterTerm
+  | PartialPattern
+  | { kind: 'sequence'; parts: Value[] }
 
 const valueDescriptions: Record<Value['kind'], string> = {
   constant: 'a constant',
   parameter: 'a parameter',
   activation: 'a value that depends on the images',
+  filterTerm: 'a function of weights that is no weight standardization of a convolution',
   pendingGroupNorm: 'a GroupNorm or InstanceNorm',
   attentionScores: 'attention scores, which may only be scaled before their softmax',
   tokensWithClassToken: 'a class token without a position embedding after it',
@@ -119,6 +139,18 @@ export const toParameter = (tensor: OnnxTensor): Parameter => ({
   tensor,
   shape: tensor.shape,
   axes: [...tensor.shape.keys()],
+})
+
+export const isConvolutionWeight = (x: Value): x is Parameter =>
+  x.kind === 'parameter' && String(x.axes) === '0,1,2,3' && x.tensor.shape.length === 4
+
+export const toFilterTerm = (weight: Parameter): FilterTerm => ({
+  kind: 'filterTerm',
+  form: 'weights',
+  weight,
+  shape: weight.shape,
+  factor: 1,
+  offset: 0,
 })
 
 /** Compares with a tolerance, because constants in the file are rounded to float32. */
