@@ -47,6 +47,8 @@ export interface SchemaSettings {
   whitening?: boolean
   /** Identity (Dirac) initialization: 3x3 convolutions begin by passing on their input, instead of mixing it at random */
   identityInit?: boolean
+  /** center subtracts the mean from each filter of a convolution, and full also scales it to the norm 1. This helps most with GroupNorm. Exported models have the result as plain weights */
+  weightStandardization?: 'none' | 'center' | 'full'
   /** Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained */
   startFrom?: 'cifar10' | 'scratch' | 'backbone'
   /** Rank of the low-rank adapters (LoRA) beside the frozen pretrained weights; 0 trains only the head, a linear probe; 0 to 64 */
@@ -224,6 +226,8 @@ export interface SchemaSettings {
   topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2' | 'kautz' | 'own-graph'
   /** The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them */
   graph?: string
+  /** Accelerated gossip: each round repeats this share of the last one’s change, which sends nothing more. It helps on large sparse graphs, where (1 - sqrt(spectral gap))^2 mixes fastest; 0 to 0.9 */
+  gossipMomentum?: number
   /** Partial participation: share of the workers that takes part in each round, drawn from the seed. In federated algorithms, the others rest; in gossip, they train on alone; above 0, at most 1 */
   participation?: number
   /** How many times as fast the fastest worker is as the slowest; who is how fast is drawn from the seed. In federated algorithms, the slower ones take fewer local steps in each round; 1 to 100 */

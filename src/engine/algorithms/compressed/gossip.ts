@@ -24,6 +24,7 @@ export interface GossipSettings {
   consensusStepSize: number
   compressor: CompressorConfig
   valueBits?: number
+  gossipMomentum?: number
 }
 
 /**
@@ -40,13 +41,14 @@ function chooseConsensusStepSize({ consensusStepSize, compressor }: GossipSettin
 
 /**
  * If all workers take nearly the same steps, one bit for each change of the model is enough beside
- * a quantized tracker.
+ * a quantized tracker. But copies from signs lag behind, which makes gossip with momentum diverge.
  */
 export const gossipsModelSigns = (
   { hasCloseModels }: AlgorithmDefinition,
-  { compressor, valueBits = 32 }: GossipSettings,
+  { compressor, valueBits = 32, gossipMomentum = 0 }: GossipSettings,
 ): boolean =>
   Boolean(hasCloseModels) &&
+  gossipMomentum === 0 &&
   (compressor.id === 'low-rank' || (compressor.id === 'identity' && valueBits <= 4))
 
 /** A model that is sent together with a tracker is sent in only one of this many steps. */

@@ -60,6 +60,21 @@ function gossipsTrackerOnFixedGraph(run: CheckedRun): boolean {
   )
 }
 
+/** Heavy-ball gossip is stable only with real eigenvalues, and with messages that do not lag. */
+function explainUnstableMomentum(run: CheckedRun): string | false {
+  const { topology, compressor, valueBits } = run
+  const isSymmetric =
+    topology === 'own-graph' ? findOwnGraph(run)?.isSymmetric : twoWayTopologies.includes(topology)
+  if (!isSymmetric || isTimeVarying(topology))
+    return `allowed: 0 on ${topology}, because it needs a fixed, symmetric mixing matrix`
+  if (run.maxStaleness > 0) return 'allowed: 0 with stale vectors, with which it diverges'
+  return (
+    usesCompressor(run) &&
+    (compressor.id !== 'identity' || valueBits < 4) &&
+    'allowed: 0 unless all values are sent, with 4 bits or more. With fewer, it diverges'
+  )
+}
+
 export const communicationConstraints: Constraint[] = [
   dropStrictlyIf('compressUpdates', explainIncompressible),
   refuseIf(
@@ -145,6 +160,7 @@ export const communicationConstraints: Constraint[] = [
     'gossipMomentum',
     algorithmLacks(({ compressible }) => compressible, 'has its own way of gossiping'),
   ),
+  refuseIf('gossipMomentum', (run) => run.gossipMomentum > 0 && explainUnstableMomentum(run)),
   refuseIf('topology', (run) => {
     const { title, topologies } = run.algorithmDefinition
     if (!topologies) return null
