@@ -31,7 +31,7 @@ export interface SchemaSettings {
   sizeAlpha?: number
   /** A Dirichlet partition is drawn in groups of at most ten workers. balanced: the groups are about equally large. tens: all but the last have ten, as published, so that the last of 11 workers gets an IID shard */
   dirichletGroups?: 'balanced' | 'tens'
-  /** Which of your own examples are the test set. auto: those that the files give, or else a fifth, with duplicates on one side. pooled: a fifth of all, also if the files give a test set. ungrouped: the same, but duplicates may be on both sides, which makes results too good; it is for continuing stored runs */
+  /** Which of your own examples are the test set. auto: those that the files give, or else about a fifth, chosen by their content and the seed. pooled: about a fifth of all, also if the files give a test set. ungrouped: the same, but a stored run that continues may have duplicates on both sides */
   testSplit?: 'auto' | 'pooled' | 'ungrouped'
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
   featureSkew?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
