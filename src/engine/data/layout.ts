@@ -22,6 +22,8 @@ export const notationSchema = z
     dayFirst: z.boolean(),
     /** Whether plain numbers beside percentages are fractions, so that 0.62 is 62%. */
     hasFractions: z.boolean(),
+    /** The numbers that were recognized as codes for a missing value, such as -999. */
+    missingCodes: z.array(z.number()).max(100),
   })
   .partial()
 

@@ -34,6 +34,7 @@ import {
   type TableModel,
 } from '../../extras/own-data/tables/findings.ts'
 import { buildCellOptionsForLayout } from '../../extras/own-data/tables/read/cell-options.ts'
+import { AmbiguousCellError } from '../../extras/own-data/tables/read/columns.ts'
 import { createNameLookup } from '../../extras/own-data/tables/table.ts'
 import { continueText } from '../../extras/own-data/text/continue-text.ts'
 import { createArgumentError } from '../argument-error.ts'
@@ -127,6 +128,15 @@ function getBackbone({ loadBackbone }: Environment): Promise<Embed> {
 /** For each model, the warnings about missing columns that the console has already shown. */
 const shownWarningsByModel = new WeakMap<TableModel, Set<string>>()
 
+function readInputRow({ layout }: TableModel, input: unknown) {
+  try {
+    return buildTableFromRows([input], () => 'input', buildCellOptionsForLayout(layout))
+  } catch (error) {
+    if (!(error instanceof AmbiguousCellError)) throw error
+    throw createArgumentError(`input[${JSON.stringify(error.column)}]`, error.cell, error.allowed)
+  }
+}
+
 async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<Model['predict']> {
   // `given` records the form in which the program passed its training data.
   const rowLength = trainedModel.given?.rowLength
@@ -136,11 +146,7 @@ async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<
       input.length,
       `${rowLength}, as in training; NaN or null is a missing cell`,
     )
-  const row = buildTableFromRows(
-    [input],
-    () => 'input',
-    buildCellOptionsForLayout(trainedModel.layout),
-  )
+  const row = readInputRow(trainedModel, input)
   const { columns } = trainedModel.layout
   const findModelColumn = createNameLookup(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.

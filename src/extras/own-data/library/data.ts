@@ -27,7 +27,11 @@ import { describeCropping, type Pixels, toModelImage } from '../pipeline/scale.t
 import type { ColumnChoice } from '../tables/column-choice.ts'
 import { encodeTable } from '../tables/encode.ts'
 import { isNamedAsId } from '../tables/outline.ts'
-import { type CellOptions, finishColumns } from '../tables/read/cell-options.ts'
+import {
+  type CellOptions,
+  finishColumns,
+  recognizeMissingCodes,
+} from '../tables/read/cell-options.ts'
 import { columnTypes, createNameLookup, type Table, truncateName } from '../tables/table.ts'
 import {
   buildTableFromRows,
@@ -167,6 +171,11 @@ function buildLabelColumn(
 ) {
   const missing = new Set(cellOptions.missing)
   const presentLabels = labels.map((label) => (missing.has(String(label)) ? null : label))
+  const codeOptions = {
+    notMissing: cellOptions.notMissing,
+    keep: [name],
+    optionNames: libraryOptionNames,
+  }
   const hasManyDistinctLabels = () =>
     new Set(presentLabels).size >
     Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, presentLabels.length / MIN_ROWS_PER_CLASS))
@@ -178,7 +187,7 @@ function buildLabelColumn(
       [fillColumnBuilder(name, presentLabels, describeRow, cellOptions)],
       presentLabels.length,
       ',',
-      { optionNames: libraryOptionNames },
+      codeOptions,
     )
     if (columns[0].kind === 'number')
       return {
@@ -189,7 +198,8 @@ function buildLabelColumn(
         ],
       }
   }
-  return { columns: [buildTypedColumn(name, presentLabels, describeRow)], notes: [] }
+  const columns = [buildTypedColumn(name, presentLabels, describeRow)]
+  return { columns, notes: recognizeMissingCodes(columns, codeOptions) }
 }
 
 function parseCellOptions(

@@ -11,6 +11,7 @@ import {
   createColumnBuilder,
   findDeclaredType,
   finishColumns,
+  recognizeMissingCodes,
 } from '../tables/read/cell-options.ts'
 import { isMissingMarker } from '../tables/read/cells.ts'
 import {
@@ -101,10 +102,9 @@ export function buildTableFromRows(
       typedColumns.push(buildTypedColumn(name, cells, describeCell))
     else builders.push(fillColumnBuilder(name, cells, describeCell, cellOptions))
   }
-  const { columns, notes } = finishColumns(builders, rows.length, ',', {
-    ...cellOptions,
-    optionNames: libraryOptionNames,
-  })
+  const options = { ...cellOptions, optionNames: libraryOptionNames }
+  const { columns, notes } = finishColumns(builders, rows.length, ',', options)
+  notes.push(...recognizeMissingCodes(typedColumns, options))
   const columnByName = new Map([...typedColumns, ...columns].map((column) => [column.name, column]))
   // `isTyped` marks a column whose type the user has declared.
   const columnsParsedFromStrings = columns.filter(

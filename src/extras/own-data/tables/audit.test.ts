@@ -171,8 +171,8 @@ describe('the notes of a run', () => {
     expect((await sourceOf(() => ({}))).notes).toEqual([]))
 
   it.each<[string, Parameters<typeof made>[0]]>([
-    ['weight has -999 in 30 rows', ({ i }) => (i % 10 ? {} : { weight: -999 })],
-    ['weight has 9999 in 3 rows', ({ i }) => (i % 100 ? {} : { weight: 9999 })],
+    ['weight has -1 in 30 rows', ({ i }) => (i % 10 ? {} : { weight: -1 })],
+    ['weight has 8888 in 3 rows', ({ i }) => (i % 100 ? {} : { weight: 8888 })],
     ['weight has 0 in 30 rows', ({ i }) => (i % 10 ? {} : { weight: 0 })],
     ['has outliers: 78500. They are clipped', ({ i }) => (i === 7 ? { weight: 78_500 } : {})],
     [

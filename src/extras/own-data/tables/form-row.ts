@@ -1,6 +1,7 @@
 /*
  * Reads the form in which users type a new row for a model, on the lab's page and on an exported
- * one. A field is read like a cell of the model's training table.
+ * one. A field is read like a cell of the model's training table, except that the screen writes its
+ * numbers with a decimal point.
  */
 
 import {
@@ -15,6 +16,7 @@ import {
   createColumnBuilder,
   finishColumns,
 } from './read/cell-options.ts'
+import { AmbiguousCellError } from './read/columns.ts'
 import { type Column, readColumnNumbers, type Table } from './table.ts'
 
 /**
@@ -27,7 +29,10 @@ export function parseFormRow(
   cells: ReadonlyMap<string, string>,
 ): { row: Table; problems: Map<string, string> } {
   const problems = new Map<string, string>()
-  const options = buildCellOptionsForLayout(layout)
+  const options = buildCellOptionsForLayout({
+    ...layout,
+    columns: layout.columns.map(forgetDecimalComma),
+  })
   const parseField = (modelColumn: ColumnLayout): Column => {
     const { name } = modelColumn
     const text = cells.get(name)?.trim() ?? ''
@@ -37,19 +42,31 @@ export function parseFormRow(
     const builder = createColumnBuilder(name, options)
     builder.setCell(0, text)
     const [column] = finishColumns([builder], 1, null, options).columns
-    // A missing code leaves the column without values.
-    if (!('values' in column)) return column
+    // A missing code leaves the column without a value.
+    if (!('values' in column) || column.notation?.missingCodes) return column
     const { kind, unit } = modelColumn
     const values = readColumnNumbers(column, 1, unit)
     if (Number.isNaN(values[0]) || (column.unit && !unit))
       problems.set(name, asSentence(explainInvalidField(text, kind, unit)))
     return { name, kind, values }
   }
-  return {
-    row: { name: 'The form', rows: 1, columns: layout.columns.map(parseField), notes: [] },
-    problems,
-  }
+  const columns = layout.columns.map((modelColumn): Column => {
+    try {
+      return parseField(modelColumn)
+    } catch (error) {
+      if (!(error instanceof AmbiguousCellError)) throw error
+      problems.set(modelColumn.name, `Do you mean ${error.allowed}? Type it that way.`)
+      return { name: modelColumn.name, kind: 'text' }
+    }
+  })
+  return { row: { name: 'The form', rows: 1, columns, notes: [] }, problems }
 }
+
+/** If the table had decimal commas, 1,138 may be typed as in the table or as on the screen. */
+const forgetDecimalComma = (column: ColumnLayout): ColumnLayout =>
+  column.kind === 'number' && column.notation?.decimalComma
+    ? { ...column, notation: { ...column.notation, decimalComma: undefined } }
+    : column
 
 function explainInvalidField(text: string, kind: 'number' | 'date', unit?: string): string {
   if (unit) return `got ${quoteValue(text)}; allowed: numbers in ${unit}`

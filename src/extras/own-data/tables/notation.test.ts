@@ -48,8 +48,6 @@ describe('new rows', () => {
   it.each([
     { trained: ['25/03/2023', '01/04/2023'], cell: '05/06/2023', value: toDays('2023-06-05') },
     { trained: ['25/03/2023', '01/04/2023'], cell: '05/16/2023', value: toDays('2023-05-16') },
-    { trained: ['0,5', '7,25'], cell: '3,125', value: 3.125 },
-    { trained: ['0,5', '7,25'], cell: '3.125', value: 3125 },
     { trained: ['0.5', '7.25'], cell: '3,125', value: 3125 },
     { trained: ['40%', '0.7', '90%'], cell: '0.07', value: 7 },
     { trained: ['40%', '0.7', '90%'], cell: '35', value: 35 },
@@ -63,6 +61,39 @@ describe('new rows', () => {
     const layout = toLayout(await readCells(trained, { missing }))
     expect(await readEverywhere(layout, cell)).toEqual([value, value, value])
   })
+
+  it.each([
+    { cell: '3,125', inFile: 3.125, inForm: 'Do you mean 3.1250 or 3125? Type it that way.' },
+    { cell: '3.125', inFile: 3125, inForm: 3.125 },
+  ])(
+    'after decimal commas, $cell is read as in the table, or as on the screen',
+    async ({ cell, inFile, inForm }) => {
+      const layout = toLayout(await readCells(['0,5', '7,25']))
+      expect(readColumnNumbers((await readNewCell(layout, cell)).columns[0], 1)[0]).toBe(inFile)
+      const { row, problems } = parseFormRow(layout, new Map([['x', cell]]))
+      expect(problems.get('x') ?? readColumnNumbers(row.columns[0], 1)[0]).toBe(inForm)
+    },
+  )
+
+  it.each([
+    { trained: ['0,5', '7,25'], cell: '1,250', allowed: '1.25 or 1250' },
+    { trained: ['900,5', '2000,25'], cell: '1.250', allowed: '1.25 or 1250' },
+    {
+      trained: ['25/03/2023', '01/04/2023'],
+      cell: '02/11/2024',
+      allowed: '2024-11-02 or 2024-02-11',
+    },
+  ])(
+    'with $cell are refused by a model with differential privacy',
+    async ({ trained, cell, allowed }) => {
+      const config = parseRunConfig({ differentialPrivacy: true, repeatableNoise: true })
+      const { layout } = agreeOnLayoutLocally([await readCells(trained, {}, 600)], choice, config)
+      await expect(readNewCell(layout, cell)).rejects.toThrow(
+        `has the ambiguous "${cell}" in x; allowed: ${allowed}.`,
+      )
+      expect(parseFormRow(layout, new Map([['x', cell]])).problems.get('x')).toContain(allowed)
+    },
+  )
 
   it('are read as they are written by a model that has stored no notation', async () => {
     const layoutJson = JSON.stringify(toLayout(await readCells(['40%', '0,7'], { missing: ['9'] })))

@@ -6,6 +6,7 @@
 
 import { mixBits, type TableLayout } from '../../../engine/index.ts'
 import { crc32 } from '../../../p2p/index.ts'
+import { isRunOfNines } from './read/missing-codes.ts'
 import { type Column, createNameLookup, readColumnNumbers, type Table, toNameKey } from './table.ts'
 
 /**
@@ -20,8 +21,8 @@ const hashText = (text: string) => crc32(new TextEncoder().encode(text))
 const bits = new DataView(new ArrayBuffer(8))
 
 function hashNumber(value: number): number {
-  // NaN has many bit patterns, and zero has two.
-  if (Number.isNaN(value)) return -1
+  // NaN has many bit patterns, and zero has two. Other rows decide whether 999 is missing.
+  if (Number.isNaN(value) || isRunOfNines(value)) return -1
   bits.setFloat64(0, value + 0)
   return mixBits(bits.getUint32(0)) ^ bits.getUint32(4)
 }

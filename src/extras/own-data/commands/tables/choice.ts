@@ -39,7 +39,11 @@ export function addReadingFlags(command: Command, group?: string): Command {
   const flags = [
     new Option(
       '--missing <words>',
-      'more words or numbers that mean a missing cell in a table, with commas between them: --missing=-999,unknown',
+      'more words or numbers that mean a missing cell in a table, with commas between them: --missing=-1,unknown',
+    ),
+    new Option(
+      '--not-missing <words>',
+      'words or numbers that are values, although they usually mean a missing cell: --not-missing NA,999',
     ),
     new Option('--sheet <name>', 'sheet of an Excel file; default: the largest'),
   ]
@@ -77,10 +81,6 @@ export function addCellFlags(command: Command): Command {
     new Option(
       '--types <pairs>',
       `what columns hold, where the lab guesses wrong: --types district=category,weight=number. Types: ${columnTypes.join(', ')}`,
-    ),
-    new Option(
-      '--not-missing <words>',
-      'words that are values, although they usually mean a missing cell: --not-missing NA',
     ),
   ]
   for (const flag of flags) command.addOption(flag.helpGroup(HELP_GROUP))

@@ -28,7 +28,7 @@ const ROWS_PER_CHUNK = 10_000
 export async function printRowPredictions(
   trainedModel: TableModel,
   locations: readonly string[],
-  { json, missing, sheet }: TableFlagValues & { json?: boolean },
+  { json, missing, notMissing, sheet }: TableFlagValues & { json?: boolean },
   describeTopClasses: (probabilities: readonly number[]) => { name: string; text: string },
 ): Promise<void> {
   const { label, columns } = trainedModel.layout
@@ -38,6 +38,7 @@ export async function printRowPredictions(
     const table = await readTableFile(file, {
       ...cellOptions,
       missing: [...(cellOptions.missing ?? []), ...parseCommaList(missing)],
+      notMissing: [...(cellOptions.notMissing ?? []), ...parseCommaList(notMissing)],
       sheet,
     })
     const findColumn = createNameLookup(table.columns)

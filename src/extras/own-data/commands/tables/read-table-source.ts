@@ -35,6 +35,7 @@ export interface TableSourceOptions {
   /** the layout whose units and notations decide what the cells leave open */
   notationLayout?: TableLayout
   isLegacy?: boolean
+  keepsSuspectCells?: boolean
   onProgress?(fraction: number): void
 }
 
@@ -42,7 +43,7 @@ export interface TableSourceOptions {
 export async function readTableSource(
   location: string,
   typedFlags: TableFlagValues,
-  { layout: fixedLayout, notationLayout, isLegacy, onProgress }: TableSourceOptions = {},
+  { layout: fixedLayout, notationLayout, ...readOptions }: TableSourceOptions = {},
 ): Promise<TableSource> {
   const example = findExampleTable(location)
   const flags = {
@@ -55,8 +56,7 @@ export async function readTableSource(
     ...parseReadOptions(flags),
     keep: columnsToKeep,
     trainedColumns: notationLayout && [notationLayout.label, ...notationLayout.columns],
-    isLegacy,
-    onProgress,
+    ...readOptions,
   })
   const notes = [
     ...(example ? [`${example.title}. ${example.credit}. License: ${example.license.name}.`] : []),

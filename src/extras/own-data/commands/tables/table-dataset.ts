@@ -8,6 +8,7 @@ import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
 import { createProgressLine } from '../../../../cli/system/progress.ts'
 import {
   ConfigError,
+  hasFormerSplit,
   isRegressionLayout,
   parseTableLayout,
   quoteValue,
@@ -87,6 +88,10 @@ export async function openTableDataset(
       layout,
       notationLayout: notationLayout?.noise ? undefined : notationLayout,
       isLegacy: earlierLayout ? !earlierLayout.version : hasTableLayout1,
+      // The rows of an earlier release's run must be read as they were, or they are other rows.
+      keepsSuspectCells: savedConfig
+        ? hasFormerSplit(savedConfig)
+        : parentModel?.layout && !parentModel.provenance?.contentSplit,
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )

@@ -53,7 +53,7 @@ export const tableTexts = {
     missingHelp:
       'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
     notMissing: 'Never counts as missing',
-    notMissingHelp: 'For example NA, if that is a region',
+    notMissingHelp: 'For example NA, if that is a region, or 999, if that is a price',
     columnToType: 'Type of a column',
     columnType: 'It holds',
     types: { '': 'what it looks like', number: 'numbers', category: 'categories', date: 'dates' },

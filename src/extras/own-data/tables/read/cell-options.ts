@@ -19,11 +19,12 @@ import {
 } from '../table.ts'
 import { isMissingMarker } from './cells.ts'
 import { ColumnBuilder, inferConventions } from './columns.ts'
+import { clearMissingCodes } from './missing-codes.ts'
 
 export interface CellOptions {
   /** more spellings of "missing", such as -999 */
   missing?: readonly string[]
-  /** words that look like "missing" but are real values, such as the region NA */
+  /** cells that look like "missing" but are real values, such as the region NA or the price 999 */
   notMissing?: readonly string[]
   /**
    * columns whose words stay categories, however many different ones there are: the label and the
@@ -40,6 +41,8 @@ export interface CellOptions {
   optionNames?: OptionNames
   /** whether to read by the rules of layout 1, which stored models and checkpoints need */
   isLegacy?: boolean
+  /** whether codes such as -999 and subtotals stay, as in the runs of releases up to 0.6.0 */
+  keepsSuspectCells?: boolean
 }
 
 /**
@@ -74,29 +77,51 @@ export const findDeclaredType = (
   { types = [] }: CellOptions,
 ): ColumnType | undefined => findByName(types, name)?.type
 
+const isKeptCategorical = (name: string, { keep = [] }: CellOptions) =>
+  keep.some((listedName) => toNameKey(listedName) === toNameKey(name))
+
+function findTrainedColumn(name: string, { trainedColumns = [] }: CellOptions) {
+  const trained = findByName(trainedColumns, name)
+  return trained?.kind === 'category' ? undefined : trained
+}
+
 export function createColumnBuilder(name: string, options: CellOptions): ColumnBuilder {
-  const staysCategorical = options.keep?.some(
-    (listedName) => toNameKey(listedName) === toNameKey(name),
-  )
-  const trained = findByName(options.trainedColumns ?? [], name)
   return new ColumnBuilder(name, {
-    staysCategorical,
+    staysCategorical: isKeptCategorical(name, options),
     type: findDeclaredType(name, options),
-    trained: trained?.kind === 'category' ? undefined : trained,
+    trained: findTrainedColumn(name, options),
+    refusesGuesses: options.numbersRows && !options.isLegacy,
     isLegacy: options.isLegacy,
   })
+}
+
+/** Lets codes such as -999 count as missing in these columns, and returns notes on them. */
+export function recognizeMissingCodes(columns: readonly Column[], options: CellOptions): string[] {
+  const { notMissing = [], optionNames = flagOptionNames } = options
+  if (options.isLegacy || options.keepsSuspectCells) return []
+  return columns.flatMap((column) =>
+    clearMissingCodes(column, {
+      notMissing,
+      optionName: optionNames.notMissing,
+      mayHoldNames: isKeptCategorical(column.name, options),
+      trained: findTrainedColumn(column.name, options),
+      areNewRows: options.numbersRows,
+    }),
+  )
 }
 
 /**
  * Infers the kinds of the columns, and returns them with notes for the user.
  * @param separator null for an Excel file
+ * @throws AmbiguousCellError
  */
 export function finishColumns(
   builders: readonly ColumnBuilder[],
   rowCount: number,
   separator: string | null,
-  { missing = [], notMissing = [], optionNames = flagOptionNames }: CellOptions,
+  options: CellOptions,
 ): { columns: Column[]; notes: string[] } {
+  const { missing = [], notMissing = [], optionNames = flagOptionNames } = options
   const notes: string[] = []
   const missingMarkers = new Set<string>()
   const conventions = inferConventions(builders)
@@ -124,5 +149,5 @@ export function finishColumns(
     notes.push(
       `Took these for missing values: ${formatNameList([...missingMarkers].sort().map(truncateText))}.`,
     )
-  return { columns, notes }
+  return { columns, notes: [...notes, ...recognizeMissingCodes(columns, options)] }
 }

@@ -10,6 +10,7 @@ import {
   formatNameList,
   type Notation,
   quoteValue,
+  TextError,
   truncateText,
 } from '../../../../engine/index.ts'
 import { type Column, type ColumnType, toNameKey, UNTICKED } from '../table.ts'
@@ -91,8 +92,30 @@ interface ColumnRules {
   type?: ColumnType
   /** for new rows: how the column was read in the model's training table */
   trained?: TrainedColumn
+  /** whether a cell is refused if nothing shows which of its two readings is meant */
+  refusesGuesses?: boolean
   /** as in `Table` */
   isLegacy?: boolean
+}
+
+/** A cell of a new row has two readings, and nothing shows which is meant. */
+export class AmbiguousCellError extends TextError {
+  constructor(
+    readonly column: string,
+    readonly cell: string,
+    /** the two spellings that would be understood */
+    readonly allowed: string,
+  ) {
+    super(`has the ambiguous ${quoteValue(cell)} in ${truncateText(column)}; allowed: ${allowed}`)
+  }
+}
+
+/** Returns spellings of both readings of an ambiguous cell that are not ambiguous themselves. */
+function spellReadings({ format, value }: ParsedCell): string {
+  if (isDateFormat(format))
+    return [value, swapDayAndMonth(value)].map((days) => formatCell({ days })).join(' or ')
+  const decimal = /\.\d{3}$/.test(String(value)) ? value.toFixed(4) : value
+  return `${decimal} or ${Math.round(1000 * value)}`
 }
 
 export class ColumnBuilder {
@@ -271,6 +294,7 @@ export class ColumnBuilder {
    * Resolves ambiguous cells by the conventions of the column, or else of the file, or else of the
    * model's training table. Returns those that are known or were needed, and a note for the user if
    * it had to guess.
+   * @throws AmbiguousCellError
    */
   private resolveAmbiguousCells({ conventions, separator }: FileContext): {
     notation: Notation
@@ -298,12 +322,20 @@ export class ColumnBuilder {
     for (let row = 0; row < formats.length; row++)
       values[row] = resolveValue(formats[row], values[row])
 
-    const { format, value } = parseCell(this.firstAmbiguousCell)
+    const cell = parseCell(this.firstAmbiguousCell)
+    const { format, value } = cell
     const resolvedValue = resolveValue(format, value)
     const isStandardDecimal = format === CellFormat.ambiguousPoint && !decimalComma
     const observedConvention = isDateFormat(format) ? observedDayFirst : observedDecimalComma
     const notation = { decimalComma, dayFirst }
-    if (observedConvention !== undefined || isStandardDecimal) return { notation }
+    if (observedConvention !== undefined) return { notation }
+    const { trained, refusesGuesses } = this.rules
+    // A point is a decimal point, unless the model has seen values of a thousand times the size.
+    const mayBeThousands =
+      trained && Math.abs(1000 * value - trained.mean) < Math.abs(value - trained.mean)
+    if (refusesGuesses && trained && (!isStandardDecimal || mayBeThousands))
+      throw new AmbiguousCellError(this.name, this.firstAmbiguousCell, spellReadings(cell))
+    if (isStandardDecimal) return { notation }
     const [interpretation, advice] = isDateFormat(format)
       ? [formatCell({ days: resolvedValue }), 'write dates with the year first']
       : [resolvedValue, 'save numbers with a decimal point and without separators of thousands']

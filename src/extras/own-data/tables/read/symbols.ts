@@ -7,8 +7,11 @@ import { formatNameList, truncateText } from '../../../../engine/index.ts'
 import type { NumberColumn } from '../table.ts'
 import { findConversionFactor } from '../units.ts'
 
-/** The unit and notation that a column had in the training table of a model. */
-export type TrainedColumn = Pick<NumberColumn, 'unit' | 'notation'>
+/** The unit, notation and scale that a column had in the training table of a model. */
+export type TrainedColumn = Pick<NumberColumn, 'unit' | 'notation'> & {
+  mean: number
+  deviation: number
+}
 
 /** Plain numbers are fractions if the percentages beside them are typically this many times larger. */
 const MIN_FRACTION_RATIO = 10

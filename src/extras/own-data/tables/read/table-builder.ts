@@ -22,6 +22,7 @@ import {
   findTableStart,
   HEADER_SAMPLE_ROWS,
 } from './header.ts'
+import { SubtotalFinder } from './subtotals.ts'
 
 /** Totals and footnotes are searched for among this many rows at the end. */
 const MAX_FOOTER_ROWS = 30
@@ -78,7 +79,10 @@ export class TableBuilder {
     tooShort: new RowTally(),
     repeatedHeader: new RowTally(),
     footer: new RowTally(),
+    subtotal: new RowTally(),
+    suspect: new RowTally(),
   }
+  private readonly subtotalFinder = new SubtotalFinder()
 
   /**
    * @param separator null for an Excel file, whose cells cannot shift into other columns
@@ -113,7 +117,8 @@ export class TableBuilder {
     const columns = this.columns ?? this.createColumns()
     this.storeLastRows(columns)
     if (this.rowCount === 0) throw new TextError('has no rows below the names of its columns')
-    const { aboveTable, tooLong, tooShort, repeatedHeader, footer } = this.tallies
+    const { aboveTable, tooLong, tooShort, repeatedHeader, footer, subtotal, suspect } =
+      this.tallies
     const notes = [
       ...aboveTable.toNotes((rows) => `Left out ${rows}, above the table.`),
       ...this.notes,
@@ -126,6 +131,10 @@ export class TableBuilder {
       ),
       ...tooShort.toNotes(
         (rows) => `Cells at the end of ${rows} are not there, and count as missing.`,
+      ),
+      ...subtotal.toNotes((rows) => `Left out ${rows}: subtotals of the rows above.`),
+      ...suspect.toNotes(
+        (rows) => `Kept ${rows}, with a word such as “total”. If these are sums, delete them.`,
       ),
       ...footer.toNotes((rows) => `Left out ${rows}: sums or remarks below the table.`),
     ]
@@ -215,6 +224,11 @@ export class TableBuilder {
       countFilledCells(this.header.slice(cells.length)) > 0
     )
       this.tallies.tooShort.add(row)
+    if (!this.options.isLegacy && !this.options.keepsSuspectCells) {
+      const kind = this.subtotalFinder.classifyRow(cells, columns)
+      if (kind !== 'data') this.tallies[kind].add(row)
+      if (kind === 'subtotal') return
+    }
     checkTableSize(this.rowCount + 1, columns.length)
     for (let i = Math.min(cells.length, columns.length); i-- > 0;)
       if (cells[i] !== '') columns[i].setCell(this.rowCount, cells[i])
