@@ -142,7 +142,7 @@ test('three people learn from a table each, of which no row leaves them, and get
   await expect(part(ada, 'Training').getByRole('listitem')).toHaveCount(2)
   await press(ada, 'Train again')
   for (const page of [ada, cem])
-    await expect(page.getByRole('button', { name: 'Agree for this room' })).toBeVisible()
+    await expect(page.getByRole('button', { name: 'Agree for these devices' })).toBeVisible()
   for (const tab of tabs) {
     expect(tab.problems).toEqual([])
     await tab.page.context().close()

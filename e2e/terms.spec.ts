@@ -83,11 +83,11 @@ test('three people on plain http cannot mask their tables, so each agrees before
     ).toBeVisible()
     expect((await tabs[0].state()).run).toBeNull()
 
-    for (const page of [ada, ben]) await press(page, 'Agree for this room')
+    for (const page of [ada, ben]) await press(page, 'Agree for these devices')
     await expect(bar(ada)).toContainText(/so .?Tab 3.? must agree/)
     await cy.screenshot({ path: test.info().outputPath('question.png') })
     expect(await violations(cy)).toEqual([])
-    await press(cy, 'Agree for this room')
+    await press(cy, 'Agree for these devices')
     await cy.reload()
     await expect(cy.getByRole('checkbox', { name: 'Secure aggregation' })).not.toBeChecked()
     await expect(
@@ -133,7 +133,7 @@ test('three people’s images are masked with one click, and gossip needs their 
   await tabs[0].showsNextRun(() => tabs[0].start(gossip))
   await expect(bar(ben)).toContainText(/so .?Tab 1.? and .?Tab 3.? must agree/)
   expect((await tabs[1].state()).run?.phase).toBe('failed')
-  for (const page of pages) await press(page, 'Agree for this room')
+  for (const page of pages) await press(page, 'Agree for these devices')
   await expect(bar(ada)).toBeEmpty()
   await tabs[0].showsNextRun(() => tabs[0].start(gossip))
   await tabs[0].waitForPhase('finished')

@@ -226,7 +226,7 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
       timeout: 60_000,
     })
     // This browser and the worker are only two devices, between which masks hide nothing.
-    for (const tab of tabs) await press(tab.page, 'Agree for this room')
+    for (const tab of tabs) await press(tab.page, 'Agree for these devices')
     await expect(part(page, 'Terms of the data in this room')).toBeEmpty()
     await page.getByRole('checkbox', { name: 'Differential privacy' }).uncheck()
     await tabs[0].showsNextRun(() => press(page, 'Train again'))

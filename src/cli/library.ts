@@ -6,6 +6,7 @@
 import { availableParallelism } from 'node:os'
 import { createLibrary } from '../library/api/library.ts'
 import { ensureBackbone } from './datasets/backbone.ts'
+import { openChargeFile } from './worker/charge-file.ts'
 import { takeLibraryThread } from './worker/library-thread.ts'
 
 /**
@@ -16,6 +17,7 @@ let removePageGlobals = () => {}
 
 export const { simulate, join, loadModel } = createLibrary({
   cores: availableParallelism(),
+  chargeStore: openChargeFile(),
   lab: null,
   loadBackbone: () => ensureBackbone(),
 

@@ -167,6 +167,8 @@ export { type CheckpointFileStore, estimateBytes } from './tab/stored-simulation
 export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
 export type { StateStore, StoredState } from './tab/worker-states.ts'
+export { UNKNOWN_DEVICE } from './terms/devices.ts'
+export { type ChargeStore, openBrowserChargeStore } from './terms/ledger.ts'
 export type { StoredTerms } from './terms/own-terms.ts'
 export {
   addDifferentialPrivacy,
@@ -174,10 +176,12 @@ export {
   canHideDevices,
   countDevices,
   findStrictestTerms,
+  listDevices,
   type Proposal,
   readTerms,
 } from './terms/proposal.ts'
 export {
+  allowsUnmasked,
   type ChosenTerms,
   type DataKind,
   dataKinds,

@@ -512,9 +512,10 @@ export { USER_DATA_TEST_SHARE } from './data/shard.ts'
 export {
   convertEpsilonToRho,
   convertRhoToEpsilon,
+  FIXED_BATCH_RHO_FACTOR,
   findNoiseMultiplier,
 } from './protection/accountant.ts'
-export { hasDpOnOwnData, usesPublicSize } from './protection/own-data.ts'
+export { hasDpOnOwnData, hidesClassCounts, usesPublicSize } from './protection/own-data.ts'
 export { findDpSgd } from './protection/privacy.ts'
 export { roundDownCount } from './protection/public-size.ts'
 export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'

@@ -3,7 +3,13 @@
  * A room is a group of tabs that train together, and its host is the tab that coordinates them.
  */
 
-import { type RoomExtra, Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
+import {
+  type ChargeStore,
+  type RoomExtra,
+  Tab,
+  type WorkerCommand,
+  type WorkerEvent,
+} from '../cluster/index.ts'
 import type { ClientProgress, Insight } from '../engine/index.ts'
 import { createPeerjsSignaling, type TabStorage } from '../p2p/index.ts'
 import type { RoomAddress } from './room-link.ts'
@@ -20,6 +26,8 @@ export interface HeadlessWorkerOptions {
   invitation: RoomAddress
   name: string
   storage?: TabStorage
+  /** Has the privacy budgets that this device has spent. */
+  chargeStore?: ChargeStore
   /** The largest number of connections that are being set up at once. */
   maxDialing?: number
   /** Sends a command to this tab's training thread. */
@@ -37,14 +45,22 @@ export class HeadlessWorker {
   models: Extract<Insight, { type: 'models' }> | null = null
   private hostSinceMs: number | null = null
 
-  constructor({ invitation, name, storage, maxDialing, extras, post }: HeadlessWorkerOptions) {
+  constructor({
+    invitation,
+    name,
+    storage,
+    chargeStore,
+    maxDialing,
+    extras,
+    post,
+  }: HeadlessWorkerOptions) {
     const { room, secret, server, iceServers, datasetsUrl } = invitation
     // Only browsers limit how many WebRTC connections a page can open in its life.
     const peerjs = createPeerjsSignaling(server, iceServers)
     const signaling =
       typeof document === 'undefined' ? { ...peerjs, isNearConnectionLimit: false } : peerjs
     this.tab = new Tab(
-      { room, secret, name, signaling, storage, maxDialing },
+      { room, secret, name, signaling, storage, chargeStore, maxDialing },
       { post, datasetsUrl },
       extras,
     )

@@ -4,7 +4,7 @@
  * string in one of the library's modules, and starts from a blob URL.
  */
 
-import { fetchBackbone } from '../../cluster/index.ts'
+import { fetchBackbone, openBrowserChargeStore } from '../../cluster/index.ts'
 import { addDebugChannels, getErrorMessage, logIgnored } from '../../engine/index.ts'
 import { createLibrary } from '../../library/api/library.ts'
 
@@ -23,6 +23,7 @@ const labUrl = new URL('..', String(import.meta.url))
 
 export const { simulate, join, loadModel } = createLibrary({
   cores: navigator.hardwareConcurrency || 1,
+  chargeStore: openBrowserChargeStore(),
   lab: labUrl,
   loadBackbone: () => fetchBackbone(new URL('datasets/', labUrl).href),
 

@@ -10,8 +10,7 @@ export const shardTexts = {
   title: 'Who has which images',
   accuracyTitle: 'Per-class accuracy',
   help: 'Each column is a worker, with some of the images that it learns from: the more images in a cell, the more it has of that class. Once the workers have been tested, the numbers are the test accuracy of each local model on that class. The smaller the Dirichlet α, the more uneven the shards.',
-  countsWithheld:
-    'With differential privacy, the number of examples of each class stays in its tab.',
+  countsWithheld: 'In a protected run, the number of examples of each class stays in its tab.',
   choice: 'What the table shows',
   choices: { counts: 'Counts', accuracies: 'Accuracy' },
   perWorker: (minCount: number, maxCount: number) =>

@@ -3,7 +3,12 @@
  * training thread, and the store. Extras are optional features that plug into the page.
  */
 
-import { type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
+import {
+  openBrowserChargeStore,
+  type RoomExtra,
+  Tab,
+  type WorkerEvent,
+} from '../../cluster/index.ts'
 import {
   createPeerjsSignaling,
   DEFAULT_ROOM,
@@ -211,6 +216,7 @@ async function resolveRoomOptions(address: URL) {
       : offlineSignaling,
     storage: tabStorage,
     browserStorage,
+    chargeStore: openBrowserChargeStore(),
   }
   return { roomIdentity, roomInUrl, home, serverSecret, options, iceServers }
 }

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { mayHaveGpu } from '../../../setup/chromium.mjs'
 import type { RoomExtra, WorkerEvent } from '../../cluster/index.ts'
 import { HeadlessWorker, type RoomAddress } from '../../library/index.ts'
+import { openChargeFile } from './charge-file.ts'
 import { openFolderTabStorage } from './folder-storage.ts'
 import { providePageGlobals } from './page-globals.ts'
 import { startTrainingThread, type TrainingThreadData } from './start-training-thread.ts'
@@ -70,6 +71,7 @@ export function startHeadlessWorkers({
       invitation,
       name: getWorkerName(i),
       storage: folder === null ? undefined : openFolderTabStorage(folder),
+      chargeStore: openChargeFile(),
       maxDialing: workerCount > MAX_WORKERS_CONNECTING_IN_PARALLEL ? 1 : undefined,
       extras,
       post: (command, transfer = []) => mainPort.postMessage(command, transfer),

@@ -271,6 +271,11 @@ export class RunCoordinator implements Run {
     return this.guard.maySendState
   }
 
+  /** Whether the terms of this worker's data let these tabs have the model of its finished run. */
+  maySendModel(runId: string, recipients: readonly PeerId[]): boolean {
+    return this.guard.reviewModel(runId, recipients) === null
+  }
+
   /**
    * Gives this tab's worker its saved state. With `isMoved`, the buffers are transferred, not
    * copied.
@@ -389,6 +394,7 @@ export class RunCoordinator implements Run {
 
   /** Sends collected metrics and checks deadlines. The tab calls it one to four times a second. */
   tick(): void {
+    this.terms.endLapsedAgreements()
     this.publishProgressIfDue()
     this.metrics.send()
     if (this.room.isHost) this.metrics.updateNewcomers()
@@ -434,6 +440,7 @@ export class RunCoordinator implements Run {
    * changed.
    */
   private onRoomChange(): void {
+    this.terms.endLapsedAgreements()
     this.publishBusy()
     const previousStatus = this.plan.run
     this.plan = this.fields.readPlan(this.room.getState())

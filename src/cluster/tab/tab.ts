@@ -27,6 +27,7 @@ import {
 import { RunCoordinator } from '../coordinator/coordinator.ts'
 import type { WorkerOrder } from '../coordinator/worker-machine.ts'
 import { getDeviceSecret } from '../terms/devices.ts'
+import type { ChargeStore } from '../terms/ledger.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import type { RoomExtra } from './room-extra.ts'
 import { listTransferables } from './worker-states.ts'
@@ -63,7 +64,7 @@ export class Tab {
   private getLocalExamples?: (config: RunConfig, worker: number) => Examples | undefined
 
   constructor(
-    options: RoomOptions,
+    options: RoomOptions & { chargeStore?: ChargeStore },
     private readonly thread: TrainingPort,
     extras: readonly RoomExtra[],
   ) {
@@ -77,6 +78,7 @@ export class Tab {
       {
         roomId: deriveRoomKey(options.room, options.secret).rendezvousId,
         deviceSecret: getDeviceSecret(options.browserStorage),
+        chargeStore: options.chargeStore,
       },
     )
     const isOnServerComputer =

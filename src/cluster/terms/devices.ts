@@ -20,6 +20,10 @@ export const deviceSchema = z.object({
 
 export type Device = z.output<typeof deviceSchema>
 
+/** Every tab may publish the ids of all others, so they are short. */
+const ID_LENGTH = 10
+/** Stands for the device of a tab that has named none. No owner can agree to it. */
+export const UNKNOWN_DEVICE = ''
 const SECRET_STORAGE_KEY = 'tabswarm-device'
 const PROCESS_SECRET = bytesToHex(randomBytes(16))
 
@@ -46,13 +50,21 @@ export class Devices {
     private readonly findClaim: (tab: PeerId) => Device | null,
   ) {
     const canMask = globalThis.crypto.subtle !== undefined
-    this.own = { id: this.sign(`room ${roomId}`), proof: this.sign(`tab ${selfId}`), canMask }
+    this.own = {
+      id: this.sign(`room ${roomId}`).slice(0, ID_LENGTH),
+      proof: this.sign(`tab ${selfId}`),
+      canMask,
+    }
     this.deviceIdByTab.set(selfId, this.own.id)
   }
 
   /** Whether any of these tabs has not proven that it is on this device. */
   includeOthers(tabs: readonly PeerId[]): boolean {
     return tabs.map((tab) => this.findDeviceId(tab)).some((id) => id !== this.own.id)
+  }
+
+  list(tabs: readonly PeerId[]): string[] {
+    return [...new Set(tabs.map((tab) => this.findDeviceId(tab) ?? UNKNOWN_DEVICE))]
   }
 
   /** Counts the devices of these tabs. Nobody can check that other devices are not in fact one. */
@@ -65,7 +77,8 @@ export class Devices {
     const claim = knownId === undefined && this.findClaim(tab)
     if (!claim) return knownId
     const isOwn = claim.proof === this.sign(`tab ${tab}`)
-    const id = isOwn ? this.own.id : `other ${claim.id}`
+    const otherId = claim.id === this.own.id ? UNKNOWN_DEVICE : claim.id
+    const id = isOwn ? this.own.id : otherId
     this.deviceIdByTab.set(tab, id)
     return id
   }

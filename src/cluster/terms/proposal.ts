@@ -17,6 +17,7 @@ import {
   type SettingValues,
 } from '../../engine/index.ts'
 import type { About } from '../coordinator/plan.ts'
+import { UNKNOWN_DEVICE } from './devices.ts'
 import { type DataKind, defaultTerms, isBudgetCharged, type Terms } from './terms.ts'
 
 export interface Proposal {
@@ -30,6 +31,9 @@ const MIN_USEFUL_EPSILON = 1
 
 export const readTerms = ({ terms }: Pick<About, 'terms'>, kind: DataKind): Terms =>
   terms[kind] ?? defaultTerms
+
+export const listDevices = (tabs: readonly Pick<About, 'device'>[]): string[] =>
+  tabs.map(({ device }) => device?.id ?? UNKNOWN_DEVICE)
 
 export const countDevices = (tabs: readonly Pick<About, 'device'>[]): number =>
   new Set(tabs.flatMap(({ device }) => device?.id ?? [])).size

@@ -9,11 +9,12 @@ import {
   findUserData,
   hasSecureAggregation,
   type MetricEvent,
+  parseTableLayout,
   type RunConfig,
   usesPublicSize,
 } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
-import type { OwnTerms } from './own-terms.ts'
+import type { DataIdentity, OwnTerms } from './own-terms.ts'
 import type { Breach, Release } from './terms.ts'
 
 const STORAGE_KEY = 'tabswarm-run-budget'
@@ -30,8 +31,10 @@ interface GuardedRun {
   config: RunConfig
   /** The tabs with which the thread exchanges vectors. */
   members: readonly PeerId[]
-  /** Whether tabs of other devices were in the room when the run began. */
-  isWatched: boolean
+  /** The data that the thread was given. */
+  data: DataIdentity | undefined
+  /** The tabs that were in the room when the run began. */
+  watchers: readonly PeerId[]
   /** A returning worker may be made to repeat a batch before that shows in its metrics. */
   minPasses: number
   /** Null until the thread has loaded its shard. */
@@ -61,14 +64,15 @@ export class RunGuard {
 
   /** @param joins whether the run is under way; otherwise, the thread begins it anew */
   prepare(id: string, config: RunConfig, members: readonly PeerId[], joins: boolean): void {
-    const isWatched = !joins && this.terms.hasOtherDevicesInRoom
+    const kind = findUserData(config)?.presenceField
     if (!joins || this.charge.run !== id) this.charge = { run: id, rho: 0, epoch: 0 }
     const minPasses = Math.ceil(this.charge.epoch) + 1
     this.run = {
       id,
       config,
       members,
-      isWatched,
+      data: kind && this.terms.getData(kind),
+      watchers: joins ? [] : this.room.getState().tabs.map((tab) => tab.id),
       minPasses,
       batchesPerPass: null,
       isTraining: false,
@@ -96,16 +100,37 @@ export class RunGuard {
 
   /** Returns the term that the run breaks as it is now, or null. A run that trains is charged. */
   review(): Breach | null {
-    const { run, terms } = this
-    const kind = run && findUserData(run.config)?.presenceField
-    if (!run || !kind) return null
+    const { run } = this
+    return run && this.admit(run, this.describeRelease(run))
+  }
+
+  /**
+   * Returns the term that forbids giving the model of a finished run to these tabs, or null. A run
+   * that no other device has seen so far is charged now, with the statistics of its table.
+   */
+  reviewModel(runId: string, recipients: readonly PeerId[]): Breach | null {
+    const { run } = this
+    if (run?.id !== runId) return null
     const release = this.describeRelease(run)
-    const breach = terms.admit(kind, release, run.id)
+    const statisticsRho = parseTableLayout(run.config.table)?.noise?.rho ?? 0
+    return this.admit(run, {
+      ...release,
+      reachesOtherDevices: true,
+      devices: this.terms.devices.list(recipients),
+      rho: release.rho + (this.charge.rho === 0 ? statisticsRho : 0),
+    })
+  }
+
+  private admit(run: GuardedRun, release: Release): Breach | null {
+    const { terms } = this
+    const kind = findUserData(run.config)?.presenceField
+    if (!kind) return null
+    const breach = terms.admit(kind, release, run.id, run.data)
     if (breach || !run.isTraining) return breach
     const cost = terms.findCost(kind, release)
     if (cost === 0) return null
     this.charge.rho += cost
-    terms.spend(kind, cost)
+    terms.spend(kind, cost, run.data)
     this.storeCharge()
     return null
   }
@@ -121,10 +146,12 @@ export class RunGuard {
   private describeRelease(run: GuardedRun): Release {
     const { devices } = this.terms
     // The host gets the worker's metrics, whether it trains or not.
-    const { hostId } = this.room.getState()
+    const { hostId, tabs } = this.room.getState()
     const audience = hostId === null ? run.members : [...run.members, hostId]
+    const presentWatchers = run.watchers.filter((id) => tabs.some((tab) => tab.id === id))
     return {
-      reachesOtherDevices: devices.includeOthers(audience) || run.isWatched,
+      reachesOtherDevices: devices.includeOthers([...audience, ...run.watchers]),
+      devices: devices.list([...audience, ...presentWatchers]),
       maskedDevices: hasSecureAggregation(run.config) ? devices.count(run.members) : 0,
       rho: this.computeUnchargedRho(run),
     }

@@ -1,8 +1,11 @@
 /* Rooms whose pages are on several devices, and have images of their own. */
 
+import { beforeEach } from 'vitest'
 import { type MetricEvent, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { backend, facts, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
 import { stepEvent } from '../results/events.fixture.ts'
+import type { RoomExtra } from '../tab/room-extra.ts'
+import { type ChargeStore, createMemoryChargeStore } from './ledger.ts'
 
 const BATCHES_PER_PASS = 5
 
@@ -17,11 +20,15 @@ export const createImageConfig = (settings: RunConfigInput = {}) =>
     ...settings,
   })
 
-export function freshDevices() {
-  const world = freshWorld({ hasDataFor: () => true })
+export function freshDevices(extra?: RoomExtra) {
+  const world = freshWorld({ ...extra, hasDataFor: () => true })
+  const chargeStores = new Map<string, ChargeStore>()
+  beforeEach(() => chargeStores.clear())
 
   async function enter(device: string, storage?: Map<string, string>, roomId = 'room') {
-    const page = world.enter(storage, { roomId, deviceSecret: device })
+    const chargeStore = chargeStores.get(device) ?? createMemoryChargeStore()
+    chargeStores.set(device, chargeStore)
+    const page = world.enter(storage, { roomId, deviceSecret: device, chargeStore })
     await world.settle(1_000)
     return page
   }

@@ -11,6 +11,7 @@ const noisy = (noiseMultiplier = 2.2) => ({
   privacy: { id: 'secure-aggregation-and-dp', noiseMultiplier },
 })
 const choose = (page, terms) => page.coordinator.terms.choose('pictures', terms)
+const agree = (page) => page.coordinator.terms.agree('pictures')
 const listRefusals = (page) =>
   [...page.coordinator.getState().tabs.values()].map(({ declined }) => declined?.term ?? null)
 async function stop(pages) {
@@ -20,7 +21,7 @@ async function stop(pages) {
 
 test('data that a later tab opens brings its terms, and never weakens those of the tab', async () => {
   const [earlier, later, strict] = await enterAll(['ada', 'ada', 'ada'])
-  choose(earlier, { differentialPrivacy: true, maxEpsilon: 8, secureAggregation: false })
+  choose(earlier, { differentialPrivacy: true, maxEpsilon: 8 })
   earlier.coordinator.terms.spend('pictures', 0.25)
   choose(strict, { maxEpsilon: 2 })
   for (const { coordinator } of [later, strict])
@@ -29,6 +30,7 @@ test('data that a later tab opens brings its terms, and never weakens those of t
   expect(later.coordinator.terms.get('pictures')).toEqual(dataTerms)
   expect(strict.coordinator.terms.get('pictures')).toEqual({
     secureAggregation: true,
+    agreedDevices: [],
     differentialPrivacy: true,
     maxEpsilon: 2,
     spentRho: 0.25,
@@ -57,24 +59,40 @@ describe('secure aggregation', () => {
     for (const page of pages)
       expect(listRefusals(page)).toEqual(['secureAggregation', 'secureAggregation'])
 
-    choose(pages[0], { secureAggregation: false })
+    agree(pages[0])
     await start(pages)
     expect(pages[0].state.message).toMatch(/^Tab 2: it has declined, because there is no secure/)
     expect(listRefusals(pages[0])).toEqual([null, 'secureAggregation'])
 
-    choose(pages[1], { secureAggregation: false })
+    agree(pages[1])
     await start(pages)
     expect(phases(pages)).toEqual(['running', 'running'])
   })
 
-  test('an agreement survives a reload, and holds for no other room', async () => {
-    const page = await enter('ada')
-    choose(page, { secureAggregation: false, differentialPrivacy: true, maxEpsilon: 2 })
-    const readTermsIn = async (roomId) =>
-      (await enter('ada', new Map(page.storage), roomId)).coordinator.terms.get('pictures')
-    const kept = { differentialPrivacy: true, maxEpsilon: 2 }
-    expect(await readTermsIn('room')).toMatchObject({ ...kept, secureAggregation: false })
-    expect(await readTermsIn('another')).toMatchObject({ ...kept, secureAggregation: true })
+  test('an agreement survives the reload of either tab, and holds for no other room', async () => {
+    const [ada, ben] = await enterAll(['ada', 'ben'])
+    agree(ada)
+    await world.leave(ben)
+    await world.settle(5_000)
+    await enter('ben')
+    const hasAgreedIn = async (roomId) =>
+      (await enter('ada', new Map(ada.storage), roomId)).coordinator.terms.hasAgreed('pictures')
+    expect(ada.coordinator.terms.hasAgreed('pictures')).toBe(true)
+    expect([await hasAgreedIn('room'), await hasAgreedIn('another')]).toEqual([true, false])
+  })
+
+  test('a device that comes after the agreement neither joins nor ends the run, but stops the next', async () => {
+    const pages = await enterAll(['ada', 'ben'])
+    pages.forEach(agree)
+    await start(pages)
+    const visitor = await enter('cy')
+    agree(visitor)
+    await world.settle(2_000)
+    expect(visitor.types()).toEqual([])
+    expect(phases(pages)).toEqual(['running', 'running'])
+    await stop(pages)
+    await start([...pages, visitor])
+    expect(listRefusals(visitor)).toEqual(['secureAggregation', 'secureAggregation', null])
   })
 
   test('masks count by devices, not by tabs', async () => {

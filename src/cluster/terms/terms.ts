@@ -13,6 +13,8 @@ import {
   type UserData,
 } from '../../engine/index.ts'
 
+import { MAX_TABS } from '../../p2p/index.ts'
+
 export type DataKind = UserData['presenceField']
 export const dataKinds = ['pictures', 'passages', 'table'] as const satisfies DataKind[]
 export const dataKindSchema = z.enum(dataKinds)
@@ -22,6 +24,8 @@ export const epsilonRange = { min: 0.1, max: 100 }
 export const termsSchema = z.object({
   /** Other devices get only sums over three devices or more. */
   secureAggregation: z.boolean(),
+  /** The devices with which the owner has agreed to go without that, and the owner's own. */
+  agreedDevices: z.array(z.string().max(32)).max(MAX_TABS),
   differentialPrivacy: z.boolean(),
   /** With differential privacy, the largest epsilon of everything that other devices ever get. */
   maxEpsilon: z.number().min(epsilonRange.min).max(epsilonRange.max),
@@ -31,10 +35,11 @@ export const termsSchema = z.object({
 
 export type Terms = z.output<typeof termsSchema>
 /** What an owner can choose. */
-export type ChosenTerms = Partial<Omit<Terms, 'spentRho'>>
+export type ChosenTerms = Partial<Omit<Terms, 'agreedDevices' | 'spentRho'>>
 
 export const defaultTerms: Terms = {
   secureAggregation: true,
+  agreedDevices: [],
   differentialPrivacy: false,
   maxEpsilon: DEFAULT_EPSILON,
   spentRho: 0,
@@ -44,6 +49,8 @@ export const defaultTerms: Terms = {
 export interface Release {
   /** Whether a tab of another device can get it. */
   reachesOtherDevices: boolean
+  /** The devices that get it now. */
+  devices: readonly string[]
   /** The number of devices whose parts are in the masked sum; 0 without secure aggregation. */
   maskedDevices: number
   /** What it costs of the privacy budget; infinite without noise. */
@@ -52,7 +59,7 @@ export interface Release {
 
 export const breachSchema = z.object({
   /** The term that the release would break. */
-  term: termsSchema.keyof().exclude(['spentRho']),
+  term: termsSchema.keyof().exclude(['agreedDevices', 'spentRho']),
   /** A clause that can follow “declined, because”. */
   reason: z.string().max(500),
 })
@@ -64,7 +71,7 @@ const RHO_TOLERANCE = 1e-9
 
 /** Returns the term that a release would break, or null if it may be sent. */
 export function findBreach(terms: Terms, release: Release): Breach | null {
-  const { reachesOtherDevices, maskedDevices, rho } = release
+  const { reachesOtherDevices, devices, maskedDevices, rho } = release
   if (terms.differentialPrivacy) {
     if (!Number.isFinite(rho))
       return {
@@ -76,7 +83,7 @@ export function findBreach(terms: Terms, release: Release): Breach | null {
       return { term: 'maxEpsilon', reason: describeOverspending(terms.maxEpsilon, spentRho, rho) }
   }
   const isHidden = !reachesOtherDevices || maskedDevices >= MIN_SECURE_AGGREGATION_WORKERS
-  if (!terms.secureAggregation || isHidden) return null
+  if (isHidden || allowsUnmasked(terms, devices)) return null
   const problem =
     maskedDevices > 0
       ? 'secure aggregation hides nothing among fewer than three devices'
@@ -84,9 +91,13 @@ export function findBreach(terms: Terms, release: Release): Breach | null {
   return { term: 'secureAggregation', reason: `${problem}, and its owner has not agreed to that` }
 }
 
+/** Whether these devices may get what is not masked. */
+export const allowsUnmasked = (terms: Terms, devices: readonly string[]): boolean =>
+  !terms.secureAggregation || devices.every((id) => terms.agreedDevices.includes(id))
+
 /**
- * Whether releases count against the budget. Those among the tabs of one device do not, unless the
- * owner has given up secure aggregation: a device that joins later then gets their model too.
+ * Whether releases count against the budget. Those among the tabs of one device do not, unless a
+ * program has given up secure aggregation: any device that joins later then gets their model too.
  */
 export const isBudgetCharged = (terms: Terms, reachesOtherDevices: boolean): boolean =>
   reachesOtherDevices || !terms.secureAggregation

@@ -13,8 +13,8 @@ import {
   findAlgorithm,
   getAlgorithmWithCompression,
   getTask,
-  hasDpOnOwnData,
   hasPublicNoise,
+  hidesClassCounts,
   LabError,
   type RunConfig,
   randomStream,
@@ -121,7 +121,7 @@ async function prepareWorker(
   if (data.datasetCopy) checksums.datasetOrder = data.datasetCopy.orderChecksum
   const facts = {
     parameters: sharedTensors.parameters.length,
-    shards: hasDpOnOwnData(config) && !options.isSimulated ? [] : data.counts,
+    shards: hidesClassCounts(config) && !options.isSimulated ? [] : data.counts,
     shardSize: data.shardSize,
     batchesPerPass: 'clients' in batchOptions ? undefined : batchOptions.batches.batchesPerPass,
     checksums,

@@ -13,6 +13,10 @@ type DataProtection = DataChoice & PrivacySettings
 export const hasDpOnOwnData = (config: DataProtection): boolean =>
   findDifferentialPrivacy(config) !== null && getDataTraits(config).isPrivate
 
+/** Whether a worker keeps to itself how many of its examples each class has. */
+export const hidesClassCounts = (config: DataProtection): boolean =>
+  config.privacy.id !== 'none' && getDataTraits(config).isPrivate
+
 /**
  * Whether the test split ignores labels and duplicates, and training uses only a rounded number of
  * examples (public-size.ts). A run that an earlier release has begun keeps its split, or it would

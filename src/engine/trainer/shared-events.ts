@@ -4,7 +4,7 @@
  */
 
 import { getDataTraits } from '../modalities/data-traits.ts'
-import { hasDpOnOwnData } from '../protection/own-data.ts'
+import { hasDpOnOwnData, hidesClassCounts } from '../protection/own-data.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { EvaluationEvent, MetricEvent } from './events.ts'
@@ -34,7 +34,7 @@ export function toSharedEvent(config: RunConfig, event: MetricEvent): MetricEven
         : event
     case 'finished': {
       const { effectiveClasses, ...withoutClasses } = event
-      return hasDpOnOwnData(config) ? withoutClasses : event
+      return hidesClassCounts(config) ? withoutClasses : event
     }
     case 'sketch':
     case 'view':

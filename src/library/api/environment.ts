@@ -1,4 +1,4 @@
-import type { WorkerCommand, WorkerEvent } from '../../cluster/index.ts'
+import type { ChargeStore, WorkerCommand, WorkerEvent } from '../../cluster/index.ts'
 
 /** The handle of a thread that does the training. */
 export interface StartedWorker {
@@ -20,6 +20,8 @@ export interface Environment {
     datasetsUrl: string,
   ): StartedWorker
   cores: number
+  /** Has the privacy budgets that this device has spent. */
+  chargeStore: ChargeStore
   /** The URL of the lab's server, which serves data sets and resolves room codes; null in Node. */
   lab: URL | null
   /** Returns the file of the pretrained backbone (DINOv2). */

@@ -157,6 +157,7 @@ class ProgramInRoom implements tabswarm.Room {
     this.headless = new HeadlessWorker({
       invitation: roomAddress,
       name,
+      chargeStore: environment.chargeStore,
       post: this.worker.post,
       extras: roomExtras,
     })
@@ -256,8 +257,7 @@ class ProgramInRoom implements tabswarm.Room {
       return resolveWithNotes({ ...choices, workers: this.tabs.length }, options)
     const kind = getDataKind(data)
     // A program that turns secure aggregation off agrees to that for its own data, and only for that.
-    if (choices.secureAggregation === false)
-      coordinator.terms.choose(kind, { secureAggregation: false })
+    if (choices.secureAggregation === false) coordinator.terms.agree(kind)
     if (data.modality !== 'tabular') {
       const counts = this.countExamplesByTab()
       const classNames =

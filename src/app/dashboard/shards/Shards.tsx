@@ -5,7 +5,7 @@
  * run, with a slider for the Dirichlet α.
  */
 
-import { getTask, hasDpOnOwnData, isText, usesClientSampling } from '../../../engine/index.ts'
+import { getTask, hidesClassCounts, isText, usesClientSampling } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
 import { listClassNames } from '../../base/datasets.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
@@ -85,8 +85,8 @@ function ShardsCard({
       {texts.nextRun(typeof dataset === 'string' ? getShortOptionLabel(dataset) : undefined)}
     </span>
   )
-  // Differential privacy keeps the counts in their tabs, so the run reports an empty list.
-  if (run?.shards?.length === 0 && hasDpOnOwnData(run.config))
+  // A protected run keeps the counts in their tabs, so the run reports an empty list.
+  if (run?.shards?.length === 0 && hidesClassCounts(run.config))
     return <Card title={title} help={help} empty={texts.countsWithheld} />
   if (!shards?.length || !config)
     return (

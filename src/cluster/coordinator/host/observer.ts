@@ -6,7 +6,7 @@
 
 import { findUserData, hasSecureAggregation } from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
-import { countDevices, readTerms } from '../../terms/proposal.ts'
+import { countDevices, listDevices, readTerms } from '../../terms/proposal.ts'
 import { findBreach } from '../../terms/terms.ts'
 import type { MetricsRelay } from '../metrics-relay.ts'
 import {
@@ -141,6 +141,7 @@ export class RoomObserver {
     const deviceCount = countDevices([...members, newcomer])
     const release = {
       reachesOtherDevices: deviceCount > 1,
+      devices: listDevices([...members, newcomer]),
       maskedDevices: hasSecureAggregation(config) ? deviceCount : 0,
       rho: 0,
     }

@@ -5,7 +5,7 @@
  * checksums of its data and weights.
  */
 
-import { describeMissingClasses, hasDpOnOwnData } from '../../../engine/index.ts'
+import { describeMissingClasses, hidesClassCounts } from '../../../engine/index.ts'
 import { mergeShardClassCounts } from '../../datasets/dataset-loader.ts'
 import type { RunStatus } from '../plan.ts'
 import { findWorkerNumber } from '../workers.ts'
@@ -50,7 +50,7 @@ export const startWhenReady: Rule = (status, { members }) => {
   const firstFacts = members[0].report?.facts
   if (!firstFacts || !members.every((member) => isReady(member, status))) return null
   const shards = mergeClassCounts(status, members)
-  const missingClasses = hasDpOnOwnData(status.config)
+  const missingClasses = hidesClassCounts(status.config)
     ? null
     : describeMissingClasses(status.config, shards)
   const problem = explainMismatchAmong(members) ?? missingClasses

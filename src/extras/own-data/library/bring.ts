@@ -7,10 +7,12 @@ import { type ChosenTerms, type DataKind, isActive, type Tab } from '../../../cl
 import {
   modalities,
   PASSAGE_BYTES,
+  roundDownCount,
   type TableLayout,
   toComparableName,
 } from '../../../engine/index.ts'
-import { toPublicImageCounts, toPublicPassageCount } from '../room/owners.ts'
+import { listImageIds, listPassageIds } from '../room/example-ids.ts'
+import { toPublicImageCounts } from '../room/owners.ts'
 import { getTableSums } from '../room/table-sums.ts'
 import { createClassKey, nameClass } from '../room/taught-classes.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
@@ -22,7 +24,7 @@ export const getDataKind = ({ modality }: OwnData): DataKind =>
 
 /**
  * Announces a program's data and its terms to its room: the schema of its table (columns, but no
- * cells), the number of its text passages, or its number of images in each class. It adds classes
+ * cells), or the rounded number of its text passages or images. It adds classes
  * that the room lacks. Call it once the tab has joined.
  */
 export async function announceOwnData(tab: Tab, data: OwnData, terms: ChosenTerms): Promise<void> {
@@ -30,10 +32,15 @@ export async function announceOwnData(tab: Tab, data: OwnData, terms: ChosenTerm
   coordinator.terms.choose(getDataKind(data), terms)
   tab.offerExamples((config) => buildOwnExamples(data, config))
   if (data.modality === 'tabular') return getTableSums(tab).setTable(data.table)
-  if (data.modality === 'text')
+  if (data.modality === 'text') {
+    coordinator.terms.setData('passages', () => listPassageIds(data.passages))
     return coordinator.updateAbout({
-      passages: toPublicPassageCount(coordinator, data.passages.length / PASSAGE_BYTES),
+      passages: roundDownCount(data.passages.length / PASSAGE_BYTES),
     })
+  }
+  coordinator.terms.setData('pictures', () =>
+    listImageIds(data.images.map((image) => Uint8Array.from(image.data))),
+  )
   let countedClassesJson = '[]'
   const publishImageCounts = () => {
     const { classes } = coordinator.getState()
@@ -42,7 +49,7 @@ export async function announceOwnData(tab: Tab, data: OwnData, terms: ChosenTerm
     const countImages = (name: string) =>
       data.labels.filter((label) => toComparableName(label) === toComparableName(name)).length
     const counts = classes.map(({ key, name }) => ({ key, count: countImages(name) }))
-    coordinator.updateAbout({ pictures: toPublicImageCounts(coordinator, counts) })
+    coordinator.updateAbout({ pictures: toPublicImageCounts(counts) })
   }
   coordinator.subscribe(publishImageCounts)
   publishImageCounts()

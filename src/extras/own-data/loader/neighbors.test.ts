@@ -85,17 +85,17 @@ const { fingerprints, ...rows } = encodeTable(flats, layout)
 const withoutTimes = (event: MetricEvent) =>
   Object.entries(event).filter(([name]) => !/Ms$|[sS]econds?$|^waitedFor$/.test(name))
 
-/** Trains two workers as tabs do, of which the first has `examples`. */
+/** Trains workers as tabs do, of which the first has `examples`. */
 async function train(config: RunConfig, examples: Examples, otherExamples: Examples) {
   const secretNoise = vi
     .spyOn(crypto, 'getRandomValues')
     .mockImplementation((array) => Object.assign(array, array.map(randomStream(1, 'noise').bits)))
-  const members = ['0', '1']
+  const members = Array.from({ length: config.workers }, (_, rank) => String(rank))
   const network = createMemoryNetwork(members)
-  const userExamples = [examples, otherExamples]
+  const userExamples = members.map((_, rank) => (rank === 0 ? examples : otherExamples))
   const { load } = openOwnData({ config, backend: simd, userExamples }, {})
-  const frames: string[][] = [[], []]
-  const events: MetricEvent[][] = [[], []]
+  const frames: string[][] = members.map(() => [])
+  const events: MetricEvent[][] = members.map(() => [])
   let weights: Float32Array = new Float32Array()
   const workers = await Promise.all(
     members.map((self, rank) => {
@@ -173,6 +173,19 @@ describe.each([
       averagedExamples: expect.any(Number),
     })
   })
+})
+
+it('with secure aggregation, no worker says how many examples a class has', async () => {
+  const config = parseRunConfig({
+    ...common,
+    ...imageSettings,
+    workers: 3,
+    privacy: { id: 'secure-aggregation' },
+  })
+  const { facts, sharedEvents } = await train(config, images, images)
+  expect(facts.map(({ shards }) => shards)).toEqual([[], [], []])
+  expect(JSON.stringify(sharedEvents)).toContain('parametersSha256')
+  expect(JSON.stringify(sharedEvents)).not.toContain('effectiveClasses')
 })
 
 it('a shard that is smaller than a batch does not show its exact size in the noise', async () => {

@@ -24,10 +24,10 @@ import {
 const countSchema = z.int().min(0)
 
 const aboutSchema = z.object({
-  /** Number of images that the tab has for each of the room's classes. */
+  /** The rounded total of the tab's images in the room's classes. */
   pictures: imageCountsSchema,
   /**
-   * Number of passages (training sequences) in the tab's texts. Null until its user chooses to
+   * Rounded number of passages (training sequences) in the tab's texts. Null until its user chooses to
    * train on own texts.
    */
   passages: countSchema.nullable(),

@@ -8,6 +8,7 @@
  */
 
 import {
+  allowsUnmasked,
   createOncePerTab,
   PartTransfer,
   type RunCoordinator,
@@ -15,9 +16,16 @@ import {
   readRoomPlan,
   readSafetensors,
   readTerms,
+  UNKNOWN_DEVICE,
   writeSafetensors,
 } from '../../../cluster/index.ts'
-import { findUserData, logIgnored, type TrainedModel } from '../../../engine/index.ts'
+import {
+  findUserData,
+  hasSecureAggregation,
+  logIgnored,
+  MIN_SECURE_AGGREGATION_WORKERS,
+  type TrainedModel,
+} from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
 
 export class ModelRelay {
@@ -93,7 +101,7 @@ export class ModelRelay {
     const { runStatus: status, modelFile, room } = this
     if (status?.run !== runId || modelFile?.runId !== runId) return null
     const isOnRoute = room.isHost || to === room.getState().hostId
-    return isOnRoute && this.mayReceive(to, status) ? { bytes: modelFile.file } : null
+    return isOnRoute && this.mayReceive([to], status) ? { bytes: modelFile.file } : null
   }
 
   private receive(from: PeerId, file: Uint8Array): void {
@@ -121,28 +129,35 @@ export class ModelRelay {
     const { runStatus: status } = this
     if (!status || this.modelFile?.runId !== status.run) return
     // Requests go to the host, but the owner of every worker may have to agree. This asks them.
-    for (const { id } of this.room.getState().tabs)
-      if (!status.roster.members.includes(id) && !this.hasModel(id, status.run))
-        this.mayReceive(id, status)
+    const tabs = this.room.getState().tabs.map(({ id }) => id)
+    this.mayReceive(
+      tabs.filter((id) => !this.hasModel(id, status.run)),
+      status,
+    )
   }
 
   /**
-   * The tabs of one device train without asking their owner, so their model stays on that device
-   * until the terms of all of them allow more.
+   * Unless secure aggregation has hidden the workers' devices, a model goes to a further device only
+   * if the owners of all workers have agreed to that one.
    */
-  private mayReceive(id: PeerId, { run, config, roster }: RunStatus): boolean {
-    const { terms } = this.coordinator
+  private mayReceive(tabs: readonly PeerId[], { run, config, roster }: RunStatus): boolean {
+    const { coordinator } = this
+    const { devices } = coordinator.terms
     const kind = findUserData(config)?.presenceField
-    const leavesDevice =
-      terms.devices.includeOthers([id]) && !terms.devices.includeOthers(roster.members)
-    if (!kind || !leavesDevice) return true
-    // With the owner's agreement, a run is charged to the budget as it trains.
-    const release = { reachesOtherDevices: true, maskedDevices: 0, rho: 0 }
-    if (roster.members.includes(this.room.selfId) && terms.admit(kind, release, run)) return false
-    const { tabs } = this.coordinator.getState()
+    const workerDevices = devices.list(roster.members)
+    const insiders = [devices.own.id, ...workerDevices].filter((id) => id !== UNKNOWN_DEVICE)
+    const outsiders = tabs.filter((id) => !insiders.includes(devices.list([id])[0]))
+    // A tab that came later does not know the devices of workers that have left.
+    const hasEnoughDevices =
+      workerDevices.length >= MIN_SECURE_AGGREGATION_WORKERS ||
+      (workerDevices.includes(UNKNOWN_DEVICE) && !roster.members.includes(this.room.selfId))
+    const isHidden = hasSecureAggregation(config) && hasEnoughDevices
+    if (!kind || outsiders.length === 0 || isHidden) return true
+    if (!coordinator.maySendModel(run, outsiders)) return false
     return roster.members.every((worker) => {
-      const about = tabs.get(worker)
-      return about !== undefined && !readTerms(about, kind).secureAggregation
+      const about = coordinator.getState().tabs.get(worker)
+      if (!about || (worker !== this.room.selfId && about.declined?.requestId === run)) return false
+      return allowsUnmasked(readTerms(about, kind), devices.list(outsiders))
     })
   }
 }

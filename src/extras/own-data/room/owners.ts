@@ -1,6 +1,6 @@
 /*
  * What the tabs of a room say about the amount of their data, and the protection that follows from
- * their terms. With differential privacy, a tab says only a rounded total.
+ * their terms. A tab says only a rounded total, because any device may enter the room and read it.
  */
 
 import {
@@ -9,7 +9,6 @@ import {
   findStrictestTerms,
   listTrainingTabs,
   type Proposal,
-  type RunCoordinator,
   type Tab,
 } from '../../../cluster/index.ts'
 import { MIN_EXAMPLES, roundDownCount, sum } from '../../../engine/index.ts'
@@ -25,14 +24,10 @@ export function countExamples(
 }
 
 /** Returns what a tab may publish of its number of images in each class. */
-export function toPublicImageCounts({ terms }: RunCoordinator, counts: ImageCounts): ImageCounts {
-  if (!terms.get('pictures').differentialPrivacy) return counts
-  return [{ key: ALL_CLASSES_KEY, count: roundDownCount(sum(counts.map(({ count }) => count))) }]
+export function toPublicImageCounts(counts: ImageCounts): ImageCounts {
+  const count = roundDownCount(sum(counts.map(({ count }) => count)))
+  return count > 0 ? [{ key: ALL_CLASSES_KEY, count }] : []
 }
-
-/** Returns what a tab may publish of its number of passages. */
-export const toPublicPassageCount = ({ terms }: RunCoordinator, count: number): number =>
-  terms.get('passages').differentialPrivacy ? roundDownCount(count) : count
 
 /** Returns the strictest terms of the tabs that would train on data of this kind. */
 export function proposeForRoom(

@@ -9,6 +9,7 @@ import {
   buildTableRecipe,
   parseRunConfig,
   parseTableLayout,
+  roundDownCount,
   secretStream,
   shouldCrossValidate,
 } from '../../../engine/index.ts'
@@ -88,7 +89,8 @@ async function agreeExactly(
   table: Table | null,
   { channel, owners, choice }: Participants,
 ): Promise<AgreedLayout> {
-  const answers = await channel.gather(table && getTableOutline(table))
+  const ownOutline = table && { ...getTableOutline(table), rows: roundDownCount(table.rows) }
+  const answers = await channel.gather(ownOutline)
   const outlines = owners.map(({ name }, rank) => ({
     name,
     outline: outlineSchema.parse(answers[rank]),

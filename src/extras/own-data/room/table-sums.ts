@@ -49,6 +49,7 @@ import {
 import type { AgreedLayout } from '../tables/noisy/layout.ts'
 import { getTableSchema } from '../tables/schema.ts'
 import { createNameLookup, type Table } from '../tables/table.ts'
+import { listRowIds } from './example-ids.ts'
 import { proposeForRoom } from './owners.ts'
 import { answerRequest, type SumsRequest } from './table-answers.ts'
 import { MAX_JSON_CHARACTERS, TableRound, TOO_LONG_MESSAGE } from './table-round.ts'
@@ -108,6 +109,7 @@ export class TableSums {
     const isTooLong =
       outline !== null && JSON.stringify([outline, otherTables]).length > MAX_JSON_CHARACTERS
     this.table = isTooLong ? null : table
+    this.coordinator.terms.setData('table', table && (() => listRowIds(table)))
     this.coordinator.updateAbout({ table: outline && !isTooLong ? { outline } : null })
     if (isTooLong) throw new RunRefused(TOO_LONG_MESSAGE)
   }
@@ -271,9 +273,13 @@ export class TableSums {
     { rho = Number.POSITIVE_INFINITY }: Pick<SumsRequest, 'rho'>,
     { owners, isMasked }: ReturnType<TableSums['deriveRequest']>,
   ): Release {
-    const { devices, hasOtherDevicesInRoom } = this.coordinator.terms
-    const maskedDevices = isMasked ? devices.count(owners.map(({ id }) => id)) : 0
-    return { reachesOtherDevices: hasOtherDevicesInRoom, maskedDevices, rho }
+    const { terms } = this.coordinator
+    return {
+      reachesOtherDevices: terms.hasOtherDevicesInRoom,
+      devices: terms.listDevicesInRoom(),
+      maskedDevices: isMasked ? terms.devices.count(owners.map(({ id }) => id)) : 0,
+      rho,
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { freshWorld } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import { announceOwnData } from '../library/bring.ts'
 import { ownDataInRoom } from './index.ts'
 import { createClassKey, nameClass, removeClass } from './taught-classes.ts'
 
@@ -61,4 +62,14 @@ describe('the classes that a room teaches', () => {
     await world.start(a)
     await expect(removeClass(a.coordinator, 'Rock')).rejects.toThrow('Wait until the run is over')
   })
+})
+
+it('tells the room only a rounded total of a tab’s images, whatever its terms', async () => {
+  const [owner, other] = await world.join(2)
+  const labels = Array.from({ length: 71 }, (_, i) => (i < 9 ? 'ill' : 'healthy'))
+  const images = labels.map(() => ({ width: 1, height: 1, data: new Uint8Array(3) }))
+  const tab = { room: owner.room, coordinator: owner.coordinator, offerExamples() {} }
+  const data = { modality: 'images', images, labels, notes: [] }
+  await Promise.all([announceOwnData(tab, data, {}), world.settle(3_000)])
+  expect(other.state.tabs.get(owner.id)?.pictures).toEqual([{ key: '', count: 64 }])
 })

@@ -18,6 +18,7 @@ import { hidesClasses, type TaughtClass } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { Camera } from './Camera.tsx'
 import { DrawingPad } from './DrawingPad.tsx'
+import { useRoomWithDeviceCounts } from './device-counts.ts'
 import {
   addOwnImages,
   captureImage,
@@ -190,7 +191,7 @@ function RemoveClassButton({
 }) {
   const { removeClass } = useDataActions()
   const [isConfirming, setIsConfirming] = useState(false)
-  const tabs = useLab((state) => state.room.tabs)
+  const { tabs } = useRoomWithDeviceCounts()
   const roomImageCount = tabs.reduce(
     (sum, { pictures: images }) =>
       sum + (images.find((classCount) => classCount.key === classKey)?.count ?? 0),

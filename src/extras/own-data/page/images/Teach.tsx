@@ -14,6 +14,7 @@ import { Card, ClassName } from '../../../../app/api/widgets.ts'
 import { hidesClasses } from '../../room/taught-classes.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Classes } from './Classes.tsx'
+import { useRoomWithDeviceCounts } from './device-counts.ts'
 import { EarlierExamplesCard } from './EarlierExamplesCard.tsx'
 import { listSimulatedFriends } from './friends.ts'
 import { TrainCard } from './TrainCard.tsx'
@@ -59,7 +60,7 @@ const TRY_IT_KEY = ''
  * each has a row, and this tab comes first.
  */
 function ImageCountTable() {
-  const room = useLab((state) => state.room)
+  const room = useRoomWithDeviceCounts()
   const { classes } = room
   const simulatedFriends = listSimulatedFriends(room)
   const tabs = [...room.tabs, ...simulatedFriends].sort((a, b) => Number(b.self) - Number(a.self))

@@ -111,7 +111,7 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
       trainers.flatMap(({ pictures }) => pictures.filter((classCount) => classCount.key === key)),
     ),
   }))
-  // A tab with differential privacy may have images of any class.
+  // A tab of another device may have images of any class.
   const areCountsKnown = !trainers.some(({ pictures }) => hidesClasses(pictures))
   const emptyClasses = classes.filter((_, i) => areCountsKnown && counts[i].count === 0)
   // Whether these classes do have images, but only in tabs that would not train.

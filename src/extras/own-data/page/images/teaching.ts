@@ -20,11 +20,13 @@ import {
 import { runInThread } from '../../../../app/api/threads.ts'
 import { countTrainedExamples, type Tab } from '../../../../cluster/index.ts'
 import { logIgnored, parseRunConfig, type RunConfig } from '../../../../engine/index.ts'
+import { listImageIds } from '../../room/example-ids.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { toPublicImageCounts } from '../../room/owners.ts'
 import type { TaughtClass } from '../../room/taught-classes.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { getBackboneStatus, startBackgroundEmbedding } from './background-embedding.ts'
+import { shareCountsOnDevice } from './device-counts.ts'
 import { useBackbone } from './embeddings.ts'
 import { listSimulatedFriends } from './friends.ts'
 import { buildOwnImageExamples, countImagesByClass, useOwnImages } from './own-images.ts'
@@ -60,14 +62,20 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     }
   })
 
+  useOwnImages.subscribe(({ pictures }) => {
+    const listIds = () => listImageIds(pictures.map(({ bytes }) => bytes))
+    coordinator.terms.setData('pictures', pictures.length > 0 ? listIds : null)
+  })
   await persistImages(tab)
+  const tellOwnTabs = shareCountsOnDevice(tab.room.selfId)
   const announceCounts = throttle(ANNOUNCE_INTERVAL_MS, () => {
     const counts = countImagesByClass(
       useOwnImages.getState().pictures,
       useLab.getState().room.classes,
     )
+    tellOwnTabs(counts)
     coordinator.updateAbout({
-      pictures: toPublicImageCounts(coordinator, counts),
+      pictures: toPublicImageCounts(counts),
       backbone: getBackboneStatus(),
     })
   })
@@ -75,7 +83,6 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
   // images already says that their embeddings are pending.
   startBackgroundEmbedding()
   useOwnImages.subscribe(announceCounts)
-  coordinator.terms.subscribe(announceCounts)
   useBackbone.subscribe(
     (current, previous) =>
       getBackboneStatus(current) !== getBackboneStatus(previous) && announceCounts(),

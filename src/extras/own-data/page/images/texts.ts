@@ -111,12 +111,12 @@ export const teachTexts = {
   count: formatPictureCount,
 
   countsTitle: 'Who has how many',
-  countsHelp: 'Tabs only tell each other how many pictures they have of each class.',
+  countsHelp: 'These numbers stay in your browser. Other devices only learn a rounded total.',
   friend: (number: number) => `friend ${number}`,
   friendsHelp: (classNames: readonly string[]) =>
     `You are alone, so simulated friends have drawn ${formatList(classNames)}. Draw something else, and train with them.`,
   all: 'all',
-  hiddenCount: (tabName: string) => `${tabName}: hidden by differential privacy`,
+  hiddenCount: (tabName: string) => `${tabName}: known only on its own device`,
   countCell: (tabName: string, count: number, name: string) =>
     `${tabName}: ${formatPictureCount(count)} of ${name}`,
 

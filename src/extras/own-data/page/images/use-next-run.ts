@@ -9,6 +9,7 @@ import { useLab } from '../../../../app/api/lab.ts'
 import { isPretrained, logIgnored, type TrainedModel } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { canUseBackbone, getBackboneStatus } from './background-embedding.ts'
+import { useRoomWithDeviceCounts } from './device-counts.ts'
 import { useBackbone } from './embeddings.ts'
 import { listSimulatedFriends } from './friends.ts'
 import { forgetOpenedModel, useTaughtModels } from './taught-models.ts'
@@ -27,7 +28,7 @@ export function useNextRun(onStart: () => void) {
   const room = useLab((state) => state.room)
   const lastConfig = useLab((state) => state.run?.config)
   const openedModel = useTaughtModels((state) => state.openedModel)
-  const advice = checkTeachingReadiness(room)
+  const advice = checkTeachingReadiness(useRoomWithDeviceCounts())
   const isLockedByOther = isLockedByOtherTab(room)
   const backbone = useBackboneChoice(openedModel?.trained)
   // Until the user chooses, the next run has the image size of the last one.

@@ -1,7 +1,7 @@
 /*
  * Keeps one kind of a tab's own data in the browser's database, with its owner's terms. The item
  * outlives the tab, and a later tab can open it. Only one tab has it open at a time, and holds a Web
- * Lock on it, so that tabs neither overwrite each other nor spend one privacy budget twice.
+ * Lock on it, so that tabs do not overwrite each other.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'

@@ -25,9 +25,7 @@ export function TermsBar() {
       {ownKinds.map((kind) => (
         <p key={kind}>
           <span>{words.question(kind)}</span>
-          <Button onClick={() => terms.choose(kind, { secureAggregation: false })}>
-            {words.agree}
-          </Button>
+          <Button onClick={() => terms.agree(kind)}>{words.agree}</Button>
         </p>
       ))}
       {awaitedNames.size > 0 && <p>{words.waitingFor([...awaitedNames])}</p>}

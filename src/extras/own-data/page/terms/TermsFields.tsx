@@ -1,5 +1,6 @@
 import { Checkbox, Stack, TextInput } from '@mantine/core'
 import { useState } from 'react'
+import { useLab } from '../../../../app/api/lab.ts'
 import { type DataKind, epsilonRange, roundUpEpsilon } from '../../../../cluster/index.ts'
 import { readNumberInRange } from '../../../../engine/index.ts'
 import { termsTexts as words } from './texts.ts'
@@ -9,7 +10,9 @@ import './terms.css'
 /** The fields in which an owner chooses the terms of their data. No host or lock overrides them. */
 export function TermsFields({ kind }: { kind: DataKind }) {
   const terms = useOwnTerms()
-  const { secureAggregation, differentialPrivacy } = terms.get(kind)
+  const { differentialPrivacy } = terms.get(kind)
+  // The box is ticked again when a device enters to which the owner has not agreed.
+  const hasAgreed = useLab(() => terms.hasAgreed(kind))
   return (
     <fieldset className="terms">
       <legend>{words.title(kind)}</legend>
@@ -17,8 +20,10 @@ export function TermsFields({ kind }: { kind: DataKind }) {
         <Checkbox
           label={words.secureAggregation}
           description={words.secureAggregationHelp}
-          checked={secureAggregation}
-          onChange={({ target }) => terms.choose(kind, { secureAggregation: target.checked })}
+          checked={!hasAgreed}
+          onChange={({ target }) =>
+            target.checked ? terms.choose(kind, { secureAggregation: true }) : terms.agree(kind)
+          }
         />
         <Checkbox
           label={words.differentialPrivacy}

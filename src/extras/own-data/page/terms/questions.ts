@@ -1,5 +1,12 @@
 import type { ShownTab } from '../../../../app/api/base.ts'
-import { canHideDevices, countDevices, dataKinds, readTerms } from '../../../../cluster/index.ts'
+import {
+  allowsUnmasked,
+  canHideDevices,
+  countDevices,
+  dataKinds,
+  listDevices,
+  readTerms,
+} from '../../../../cluster/index.ts'
 import { MIN_EXAMPLES } from '../../../../engine/index.ts'
 import { countExamples } from '../../room/owners.ts'
 
@@ -9,12 +16,13 @@ import { countExamples } from '../../room/owners.ts'
  */
 export function listOpenQuestions(tabs: readonly ShownTab[]) {
   const cannotMask = countDevices(tabs) > 1 && !canHideDevices(tabs)
+  const devices = listDevices(tabs.filter(({ device }) => device))
   return tabs.flatMap((tab) =>
     dataKinds
       .filter((kind) => {
         const hasDeclined = tab.declined?.term === 'secureAggregation' && tab.declined.kind === kind
         const wouldDecline = cannotMask && !tab.sitsOut && countExamples(tab, kind) >= MIN_EXAMPLES
-        return readTerms(tab, kind).secureAggregation && (hasDeclined || wouldDecline)
+        return !allowsUnmasked(readTerms(tab, kind), devices) && (hasDeclined || wouldDecline)
       })
       .map((kind) => ({ tab, kind })),
   )

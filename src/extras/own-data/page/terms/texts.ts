@@ -25,7 +25,7 @@ export const termsTexts = {
   bar: 'Terms of the data in this room',
   question: (kind: DataKind) =>
     `Secure aggregation cannot protect you here, so the others in this room would get your own model, from which they can learn about your ${dataNouns[kind]}.`,
-  agree: 'Agree for this room',
+  agree: 'Agree for these devices',
   waitingFor: (names: readonly string[]) =>
     `Secure aggregation cannot work here, so ${formatTabs(names.map(isolateBidi))} must agree to train without it.`,
   declined: (name: string | null, reason: string) =>

@@ -16,11 +16,19 @@ import {
   useLab,
 } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
+import { roundDownCount } from '../../../../engine/index.ts'
+import { listPassageIds } from '../../room/example-ids.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
-import { toPublicPassageCount } from '../../room/owners.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { OpenItem } from '../stored/open-item.ts'
-import { countPassages, hasTexts, mergeTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
+import {
+  buildOwnTextExamples,
+  countPassages,
+  hasTexts,
+  mergeTexts,
+  type OwnTexts,
+  useOwnTexts,
+} from './own-texts.ts'
 import { ownTextTexts } from './texts.ts'
 
 /** Announcing and storing are throttled, because the text changes with every keystroke. */
@@ -65,7 +73,7 @@ export function startOwnTextsSync(tab: Tab): void {
   const announcePassages = throttle(THROTTLE_INTERVAL_MS, () => {
     // null tells the room that this tab does not collect texts.
     const passageCount = isCollecting(useLab.getState())
-      ? toPublicPassageCount(coordinator, countPassages(useOwnTexts.getState()))
+      ? roundDownCount(countPassages(useOwnTexts.getState()))
       : null
     if (passageCount !== announcedPassageCount) coordinator.updateAbout({ passages: passageCount })
     announcedPassageCount = passageCount
@@ -74,8 +82,15 @@ export function startOwnTextsSync(tab: Tab): void {
     const { typed, files } = useOwnTexts.getState()
     openItem.save(hasTexts({ typed, files }) ? { typed, files } : null)
   })
-  coordinator.terms.subscribe(announcePassages)
+  const identifyTexts = throttle(THROTTLE_INTERVAL_MS, () => {
+    const { images: passages } = buildOwnTextExamples()
+    coordinator.terms.setData(
+      'passages',
+      passages.length > 0 ? () => listPassageIds(passages) : null,
+    )
+  })
   useOwnTexts.subscribe(() => {
+    identifyTexts()
     announcePassages()
     saveTexts()
   })
