@@ -507,7 +507,7 @@ export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 
 export { listTransfers } from './algorithms/transfers.ts'
 export { createRunner, foldStandardization } from './backends/standardized-runner.ts'
-export { countDpPasses } from './data/dp-batches.ts'
+export { computeExampleKeys, countDpPasses } from './data/dp-batches.ts'
 export { USER_DATA_TEST_SHARE } from './data/shard.ts'
 export {
   convertEpsilonToRho,

@@ -17,6 +17,8 @@ import {
   randomStream,
   sum,
 } from '../../../engine/index.ts'
+import { partitionExamples } from '../pipeline/partition-examples.ts'
+import { splitExamples } from '../pipeline/split.ts'
 import { ownDataSource } from './index.ts'
 
 const PIXELS = 32 * 32
@@ -150,6 +152,30 @@ describe('one example more moves the gradients no further than the accountant as
     expect(sum(costs) / without.rho).toBeCloseTo(1, 1)
     expect(withIt.rho).toBe(without.rho)
   })
+
+  it.each(['iid', 'dirichlet', 'classes'])(
+    'nor does it move others with the partition %s',
+    (partition) => {
+      const config = parseRunConfig({ ...settings, workers: 2, partition, privacy: { id: 'dp' } })
+      const listPlaces = (list: Example[]) => {
+        const { shards } = partitionExamples(
+          { parts: [toExamples(list)], areShards: false },
+          config,
+        )
+        const places = shards.flatMap((shard, rank) =>
+          Object.entries(splitExamples(shard, config, rank)).flatMap(([side, { images, labels }]) =>
+            Array.from(
+              labels,
+              (_, i) => `${rank} ${side} ${images.subarray(3 * PIXELS * i).slice(0, 9)}`,
+            ),
+          ),
+        )
+        return new Set(places)
+      }
+      const [without, withIt] = [images.slice(1), images].map(listPlaces)
+      expect([without.size, withIt.symmetricDifference(without).size]).toEqual([40, 1])
+    },
+  )
 })
 
 /*

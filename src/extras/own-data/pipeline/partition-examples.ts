@@ -23,8 +23,10 @@ import {
   type RunConfig,
   resolveRawDataFormat,
   selectExamples,
+  sum,
 } from '../../../engine/index.ts'
 import { concatExamples } from './concat-examples.ts'
+import { partitionByContent } from './dp-partition.ts'
 import { findFirstCopies } from './duplicates.ts'
 import { computeExamplesFingerprint } from './fingerprint.ts'
 import { gatherDuplicates, ignoredContent } from './former-split.ts'
@@ -242,6 +244,19 @@ function drawShards(
   firstCopyPositions: Int32Array | null,
   config: RunConfig,
 ): number[][] {
+  const { partition } = config
+  const isRandom = partition !== 'own-indices' && partition !== 'owners'
+  if (isRandom && findDifferentialPrivacy(config) && !hasFormerSplit(config)) {
+    const examples = selectExamples(allExamples, [...positions])
+    const shards = partitionByContent(
+      examples,
+      config,
+      partition,
+      resolveRawDataFormat(config).classNames.length,
+    )
+    requireEnoughExamples(shards, config)
+    return shards.map((shard) => shard.map((i) => positions[i]))
+  }
   const selectValues = (values?: Uint32Array) =>
     values && Uint32Array.from(positions, (position) => values[position])
   const labels = Uint8Array.from(positions, (position) => allExamples.labels[position])
@@ -249,7 +264,6 @@ function drawShards(
     owners: selectValues(pool.owners),
     indices: selectValues(pool.indices),
   }).map((positionList) => positionList.map((i) => positions[i]))
-  const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
   return firstCopyPositions &&
     isRandom &&
     hasFormerSplit(config) &&
@@ -445,13 +459,21 @@ function applyPartition(
   for (const [label, positionList] of positionsByClass.entries())
     if (positionList.length > 0 && counts.every((row) => row[label] === 0))
       positionsByRank[label % workers].push(...positionList)
-  const minShardSize = Math.min(...positionsByRank.map(({ length }) => length))
-  if (minShardSize < MIN_EXAMPLES)
+  requireEnoughExamples(positionsByRank, config)
+  return positionsByRank
+}
+
+/** @throws LabError `dataset` if a worker has too few examples */
+function requireEnoughExamples(
+  shards: readonly number[][],
+  { partition, dataset }: RunConfig,
+): void {
+  const sizes = shards.map(({ length }) => length)
+  if (Math.min(...sizes) < MIN_EXAMPLES)
     throw new LabError(
       'dataset',
-      `partition: with ${scheme}, a worker would get ${minShardSize} of the ${total} ${examplesNoun}, and each needs ${MIN_EXAMPLES}. Take fewer workers, shards that differ less, or another seed`,
+      `partition: with ${partition}, a worker would get ${Math.min(...sizes)} of the ${sum(sizes)} ${getDataNouns(dataset).examples}, and each needs ${MIN_EXAMPLES}. Take fewer workers, shards that differ less, or another seed`,
     )
-  return positionsByRank
 }
 
 /**

@@ -7,12 +7,23 @@ import { getTableSchema } from '../schema.ts'
 import type { Table } from '../table.ts'
 import { addRows, buildTestTable, generateFlats } from '../tables.fixture.ts'
 import { measureNoisyLayout } from './layout.ts'
+import type { Owner } from './questions.ts'
 
 const config = {
   privacy: parseRunConfig({ differentialPrivacy: true }).privacy,
   repeatableNoise: true,
   seed: 1,
 }
+
+/** The cost of a Gaussian release is (shift of its mean)² / (2 variance). Both are measured. */
+const measureRho = (answers: number[][], otherAnswers: number[][]) =>
+  sum(
+    answers[0].map((_, i) => {
+      const mean = computeMean(answers.map((answer) => answer[i]))
+      const shift = computeMean(otherAnswers.map((answer) => answer[i])) - mean
+      return shift ** 2 / (2 * computeMean(answers.map((answer) => (answer[i] - mean) ** 2)))
+    }),
+  )
 
 it('finds the scales of numbers of any sign and magnitude, their gaps, and common categories', () => {
   const { uniform } = randomStream(1, 'cells')
@@ -56,6 +67,37 @@ it('names a category as most rows of a program spell it, and not as the first on
   })
 })
 
+it('releases nothing but noisy sums and thresholded names, also where the rounded size changes', () => {
+  const rho = 0.2
+  const table = generateFlats('Ada', 639, 1)
+  const neighbor = addRows(table, { area: 1e15, floor: -1e15, rent: 1e15 })
+  const { selection } = matchTables([{ name: 'Ada', outline: getTableSchema(table) }], {
+    label: 'dear',
+  })
+  if (!selection) throw new Error('the flats have nothing to predict')
+  const survey = measureNoisyLayout(selection, { rho, isPublic: true }, 1)
+  const ask = <Answer>(answer: (owner: Owner) => Answer, one: Table, seed: number) =>
+    answer({ table: one, random: randomStream(seed, 'x') })
+  let spentRho = 0
+  for (let step = survey.next(); !step.done;) {
+    const question = step.value
+    if (question.type === 'gather') {
+      const answer = ask(question.answer, table, 0)
+      expect(ask(question.answer, neighbor, 0)).toEqual(answer)
+      step = survey.next([answer])
+      continue
+    }
+    const [answers, otherAnswers] = [table, neighbor].map((one) =>
+      Array.from({ length: 200 }, (_, seed) => ask(question.answer, one, seed)),
+    )
+    spentRho += measureRho(answers, otherAnswers)
+    step = survey.next(answers[0])
+  }
+  // Nine tenths of what the two categorical columns get go into the thresholds.
+  const thresholdShare = 0.9 * (0.55 + 0.41 / 4)
+  expect(spentRho / rho).toBeCloseTo(1 - thresholdShare, 1)
+})
+
 it('adds enough noise for the most extreme row, over all columns and steps together', () => {
   const rho = 0.2
   const table = generateFlats('Ada', 200, 1)
@@ -66,7 +108,6 @@ it('adds enough noise for the most extreme row, over all columns and steps toget
   const survey = measureNoisyLayout(selection, { rho, isPublic: true }, 1)
   const createOwner = (table: Table, seed: number) => ({ table, random: randomStream(seed, 'x') })
   const seeds = [...Array(400).keys()]
-  // The cost of a Gaussian release is (shift of its mean)² / (2 variance). Both are measured.
   let spentRho = 0
   for (let step = survey.next(); !step.done;) {
     const question = step.value
@@ -77,12 +118,7 @@ it('adds enough noise for the most extreme row, over all columns and steps toget
     const [answers, otherAnswers] = [table, neighbor].map((one) =>
       seeds.map((seed) => question.answer(createOwner(one, seed))),
     )
-    const costs = answers[0].map((_, i) => {
-      const mean = computeMean(answers.map((answer) => answer[i]))
-      const shift = computeMean(otherAnswers.map((answer) => answer[i])) - mean
-      return shift ** 2 / (2 * computeMean(answers.map((answer) => (answer[i] - mean) ** 2)))
-    })
-    spentRho += sum(costs)
+    spentRho += measureRho(answers, otherAnswers)
     step = survey.next(answers[0])
   }
   expect(spentRho / rho).toBeCloseTo(1, 1)
