@@ -87,7 +87,6 @@ test('three people learn from a table each, of which no row leaves them, and get
     'Größe is in the table of Tab 2, but not in that of Tab 1 and Tab 3.',
   )
   await expect(part(ben, 'Columns')).toContainText(/admitted 2024-01-\d\d to 2024-12-\d\d/)
-  await expect(part(ada, 'Training')).toContainText('Sums and models are masked')
 
   await press(cem, /^Show all/)
   await cem.getByRole('checkbox', { name: /^days in hospital/ }).click()
@@ -102,6 +101,7 @@ test('three people learn from a table each, of which no row leaves them, and get
     )
   const summary = await tabs[0].summary()
   expect(summary?.config).toMatchObject({ workers: 3, privacy: { id: 'secure-aggregation' } })
+  await expect(part(ada, 'Last run')).toContainText('Secure aggregation, which the terms of')
   expect(summary?.accuracy?.averaged).toBeGreaterThan(0.8)
   const simulated = await simulate(
     { dataset: `table:${files}` as 'own-table' },
@@ -133,6 +133,19 @@ test('three people learn from a table each, of which no row leaves them, and get
   )
   const [saved] = await Promise.all([eve.waitForEvent('download'), press(eve, 'Web page')])
   expect(await readFile(await saved.path(), 'utf8')).toContain('"name":"readmitted"')
+
+  // Owners who all do without masks get none, and read so.
+  const maskBoxes = [ada, ben, cem].map((page) =>
+    page.getByRole('checkbox', { name: 'Secure aggregation' }),
+  )
+  for (const box of maskBoxes) await box.uncheck()
+  await expect(part(cem, 'Last run')).not.toContainText('terms of')
+  await tabs[2].showsNextRun(() => press(cem, 'Train again'))
+  await tabs[2].waitForPhase('finished')
+  expect((await tabs[2].summary())?.config.privacy.id).toBe('none')
+  for (const page of [ada, eve])
+    await expect(part(page, 'Last run')).toContainText('No secure aggregation')
+  for (const box of maskBoxes) await box.check()
 
   await ben.reload()
   await expect(part(ben, 'Your table')).toContainText('b.csv')

@@ -2,6 +2,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
 import { tokenize } from '../src/engine/index.ts'
 import { entriesIn, expect, type Tab, test } from './lab-fixture.ts'
+import { dropPath } from './people.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
 /** A long text without repetitions, so that every piece of it would give it away. */
@@ -35,15 +36,6 @@ const card = ({ page }: Tab) => page.getByRole('region', { name: 'Your own texts
 const stored = async ({ page }: Tab) =>
   JSON.stringify(await entriesIn(page, 'tabswarm', 'itemValues'))
 
-/** Drops a folder on the page, as a person does. Events made by a script cannot have folders. */
-async function dropFolder(page: Page, folder: string): Promise<void> {
-  const session = await page.context().newCDPSession(page)
-  const data = { items: [], files: [folder], dragOperationsMask: 1 }
-  for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
-    await session.send('Input.dispatchDragEvent', { type, x: 300, y: 300, data })
-  await session.detach()
-}
-
 test('two tabs teach a model to write from their own texts, of which nothing leaves them, and a third tab gets it too @slow', async ({
   openTabs,
   context,
@@ -60,7 +52,7 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   await writeFile(`${folder}/old/letter.txt`, 'Liebe Grüße aus Köln, schöne Äpfel für dich.')
   await writeFile(`${folder}/old/card.txt`, 'Grüße aus Bonn', 'latin1')
   await writeFile(`${folder}/beach.jpg`, Uint8Array.of(0xff, 0xd8, 0xff, 0xe0, 0, 16))
-  await dropFolder(ada.page, folder)
+  await dropPath(ada.page, folder)
   await expect(card(ada).getByText('diary/last-page.txt')).toBeVisible()
   await expect(card(ada).getByText('diary/old/letter.txt')).toBeVisible()
   await expect(ada.page.getByRole('alert')).toHaveText(
@@ -167,4 +159,10 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   await expect(ben.page.getByRole('region', { name: 'What the model has written' })).toHaveText(
     /^Dear .{5}/s,
   )
+
+  // After another run, its model writes.
+  await ada.showsNextRun(() => ada.page.getByRole('button', { name: 'Start' }).click())
+  await ada.waitForPhase('finished')
+  await ben.page.bringToFront()
+  await expect(ben.page.getByRole('combobox', { name: 'Whose model' })).toHaveValue('everyone')
 })

@@ -48,6 +48,15 @@ export const press = (page: Page, name: string | RegExp): Promise<void> =>
     .first()
     .click()
 
+/** Drops a file or folder on the page. Events made by a script cannot have folders. */
+export async function dropPath(page: Page, path: string): Promise<void> {
+  const session = await page.context().newCDPSession(page)
+  const data = { items: [], files: [path], dragOperationsMask: 1 }
+  for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+    await session.send('Input.dispatchDragEvent', { type, x: 300, y: 20, data })
+  await session.detach()
+}
+
 /** Resolves with the link that a page shows beside the QR code of its room. */
 export async function readInvitation(page: Page): Promise<string> {
   const add = page.getByRole('region', { name: 'Add a worker' })

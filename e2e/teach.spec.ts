@@ -7,6 +7,7 @@ import { readSafetensors, toTrainedModel, writeSafetensors } from '../src/cluste
 import { buildModel } from '../src/engine/index.ts'
 import { type colors, SIDE, sheet } from './colored-sheets.ts'
 import { expect, type Tab, test } from './lab-fixture.ts'
+import { dropPath, press } from './people.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
 test.use({ permissions: ['camera'] })
@@ -192,6 +193,9 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   )
   const blue = page.getByRole('list', { name: 'Your pictures of Blue' }).getByRole('listitem')
   await expect(blue).toHaveCount(10)
+  await bring(page, 'Blue', 3, 0)
+  await expect(page.getByText('Left out 3 pictures that you had added before.')).toBeVisible()
+  await expect(blue).toHaveCount(10)
   await copyPicture(page)
   await page.getByRole('textbox', { name: 'Name of class Blue' }).focus()
   await page.keyboard.press('Control+v')
@@ -220,9 +224,7 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
     mimeType: '',
     buffer: Buffer.from(writeSafetensors(ofText)),
   })
-  await expect(
-    page.getByText('speeches.safetensors has the model gpt-tiny, which learns text'),
-  ).toBeVisible()
+  await expect(page.getByRole('combobox', { name: 'Whose model' })).toHaveValue('opened')
   await page.getByLabel('safetensors file of a model').setInputFiles(file)
   await page.getByLabel('A picture to try').setInputFiles(sheet('Blue', 900))
   await expect(saying(page, 'Your model')).toHaveText('Blue')
@@ -255,4 +257,22 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   ).toHaveCount(1)
   await page.reload()
   await expect(blue).toHaveCount(10)
+  await copy.close()
+
+  // The dashboard takes a model, a folder of pictures, and a network for them.
+  await press(page, 'Lab')
+  await dropPath(page, file)
+  await expect(page.getByText('Training will continue from papers.safetensors.')).toBeVisible()
+  await press(page, 'Lab')
+  await dropPath(page, path.resolve('src/extras/models/import/cases/mixed.good.onnx'))
+  await expect(page.getByRole('textbox', { name: 'ONNX file' })).toHaveValue('mixed.good.onnx')
+  await dropPath(page, folder)
+  await expect(page.getByText('Left out 20 pictures that you had added before.')).toBeVisible()
+  await expect(page.getByText('Training will continue from mixed.good.onnx.')).toBeVisible()
+  await tab.showsNextRun(() => press(page, /^Train/))
+  await tab.waitForPhase('finished')
+  expect((await tab.summary())?.config.parent).toContain('mixed.good.onnx')
+  await expect(page.getByRole('region', { name: 'Last run' })).toContainText('mixed.good.onnx')
+  await page.getByLabel('A picture to try').setInputFiles(sheet('Red', 900))
+  await expect(saying(page, 'Your model')).toHaveText('Red')
 })

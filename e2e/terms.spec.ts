@@ -61,6 +61,8 @@ test('a tick for DP outlasts a reload, and holds when another tab presses Train 
   expect(summary?.config).toMatchObject({ workers: 2, privacy: { id: 'dp' } })
   expect(summary?.epsilon).toBeLessThanOrEqual(4)
   await expect(dpBox(second)).toBeChecked()
+  await expect(first.getByText(/^Differential privacy, which the terms of .?Tab 2/)).toBeVisible()
+  await expect(second.getByText(/^Differential privacy, which the terms of this tab/)).toBeVisible()
 
   await expect(tabs[0].start({ ...summary?.config, privacy: { id: 'none' } })).rejects.toThrow(
     'Tab 2 has declined, because its data trains only with differential privacy',

@@ -173,6 +173,7 @@ export type { StoredTerms } from './terms/own-terms.ts'
 export {
   addDifferentialPrivacy,
   addProtection,
+  asksForSecureAggregation,
   canHideDevices,
   countDevices,
   findStrictestTerms,

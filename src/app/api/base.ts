@@ -33,7 +33,7 @@ export {
 export { browserStorage, tabStorage } from '../base/storage.ts'
 export { TabMemory } from '../base/tab-memory.ts'
 export { headerTexts } from '../base/texts/header.ts'
-export { adaptAxisNames, formatStep, getFieldLabel } from '../base/texts/labels.ts'
+export { adaptAxisNames, formatStep, formatStepCount, getFieldLabel } from '../base/texts/labels.ts'
 export { pageTexts } from '../base/texts/page.ts'
 export { throttle } from '../base/throttle.ts'
 export { isAppleMobile } from '../base/webgpu-advice.ts'

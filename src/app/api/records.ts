@@ -26,6 +26,7 @@ export {
   nameRuns,
 } from '../record/past-runs/difference.ts'
 export type { EarlierExamples } from '../record/past-runs/earlier-examples.ts'
+export { formatModelName } from '../record/past-runs/json-settings.ts'
 export { runLineStyles } from '../record/past-runs/line-styles.ts'
 export { packMetrics, readMetrics } from '../record/past-runs/metrics-file.ts'
 export {

@@ -278,6 +278,14 @@ it('says what to do where the room has too many tabs for the algorithm', () => {
   expect(describeSituation({ ...state, room: room(1) })).toMatch(/^You are Tab 1/)
 })
 
+it('asks for more tabs where the settings need them', () => {
+  const draft = { 'algorithm.id': 'fedavg', 'privacy.id': 'secure-aggregation' }
+  const state = { run: null, metrics: none, draft, simulated: false }
+  expect(describeSituation({ ...state, room: room(2) })).toMatch(
+    /^These settings need 3 workers, and this room has 2. Open another tab/,
+  )
+})
+
 it('says why a run ended', () => {
   expect(
     describeSituation({

@@ -66,7 +66,7 @@ export function describeSituation({
     const { issues } = checkRunDraft(draft, countTabWorkers({ room, simulated }))
     const invalidFields = Object.keys(issues)
     if (!simulated && invalidFields.length === 1 && invalidFields[0] === 'workers')
-      return 'This algorithm does not work with as many workers as there are tabs in this room. Choose another algorithm, or “Simulated here” with fewer workers.'
+      return adviseOnTabCount(draft, Math.max(1, listFreeTabs(room).length))
     if (invalidFields.length > 0) {
       const advice = invalidFields.length === 1 ? ` ${adviseOnField(invalidFields[0], issues)}` : ''
       return `Fix before starting: ${invalidFields.map(getFieldLabel).join(', ')}.${advice}`
@@ -100,6 +100,19 @@ export function describeSituation({
       run.phase satisfies never
       return ''
   }
+}
+
+/** How many more tabs are tried in search of a number that the settings allow. */
+const MAX_MISSING_TABS = 7
+
+/** For settings that do not work with one worker for each tab of the room. */
+function adviseOnTabCount(draft: LabState['draft'], tabCount: number): string {
+  for (let count = tabCount + 1; count <= tabCount + MAX_MISSING_TABS; count++) {
+    if (!checkRunDraft(draft, count).config) continue
+    const missingTabs = count === tabCount + 1 ? 'another tab' : `${count - tabCount} more tabs`
+    return `These settings need ${count} workers, and this room has ${tabCount}. Open ${missingTabs}, or choose “Simulated here”.`
+  }
+  return 'These settings do not work with as many workers as there are tabs in this room. Choose others, or “Simulated here” with fewer workers.'
 }
 
 function explainWatching(

@@ -21,6 +21,7 @@ import { UNKNOWN_DEVICE } from './devices.ts'
 import { type DataKind, defaultTerms, isBudgetCharged, type Terms } from './terms.ts'
 
 export interface Proposal {
+  /** Whether an owner asks for secure aggregation, and it can work. */
   secureAggregation: boolean
   /** The epsilon that every owner can still afford; undefined if none asks for DP. */
   targetEpsilon?: number
@@ -43,6 +44,12 @@ export const canHideDevices = (tabs: readonly Pick<About, 'device'>[]): boolean 
   countDevices(tabs) >= MIN_SECURE_AGGREGATION_WORKERS &&
   tabs.every(({ device }) => device?.canMask)
 
+/** Whether any of these tabs' owners still asks for secure aggregation. */
+export const asksForSecureAggregation = (
+  tabs: readonly Pick<About, 'terms'>[],
+  kind: DataKind,
+): boolean => tabs.some((tab) => readTerms(tab, kind).secureAggregation)
+
 export function findStrictestTerms(
   kind: DataKind,
   abouts: readonly About[],
@@ -53,7 +60,7 @@ export function findStrictestTerms(
     .filter(({ differentialPrivacy }) => differentialPrivacy)
     .map((terms) => findAffordableEpsilon(terms, hasOtherDevices))
   return {
-    secureAggregation: canHideDevices(abouts),
+    secureAggregation: asksForSecureAggregation(abouts, kind) && canHideDevices(abouts),
     targetEpsilon: epsilons.length > 0 ? Math.min(...epsilons) : undefined,
   }
 }

@@ -115,7 +115,8 @@ export function syncRunToStore(
     if (isShowingRoomRun()) addMetrics(events)
   })
   coordinator.onHistory((events) => {
-    if (isShowingRoomRun()) addHistory(events)
+    // Without its run on screen, the charts would label a history by the form's settings.
+    if (isShowingRoomRun() && findRoomRun(coordinator)) addHistory(events)
   })
 }
 

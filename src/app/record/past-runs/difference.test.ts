@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolveConfig } from '../../../engine/index.ts'
 import { findMinimalDraft, setRuleName } from '../../../library/index.ts'
 import {
@@ -168,4 +168,45 @@ it('names runs by the settings that the user has set, and gives no two the same 
     nameRuns([{ config }, { config }, { config, workersChanged: true }, { config, name: 'Mine' }]),
   ).toEqual(['D-SUM', 'D-SUM (2)', 'D-SUM, a worker came or left', 'Mine'])
   expect(formatRunTitle(vit)).toMatch(/^D-SUM, .*ViT/)
+})
+
+describe('settings that hold JSON', () => {
+  const toTableRun = (label: string, mean: number) => {
+    const toColumn = (name: string) => ({
+      name,
+      kind: 'number',
+      mean,
+      deviation: 1,
+      hasGaps: false,
+    })
+    const layout = { version: 2, rows: 600, label: toColumn(label), columns: [toColumn('area')] }
+    return parseRunConfig({ dataset: 'own-table', table: JSON.stringify(layout) })
+  }
+  const toImportedRun = (file: string) => {
+    const steps = [{ op: 'dense', from: [0], out: 10 }]
+    return {
+      ...parseRunConfig({}),
+      model: 'own-layers' as const,
+      layers: JSON.stringify({ file, input: [32, 32, 3], normalization: 'dataset', steps }),
+      parent: JSON.stringify({ from: { file, sha256: file } }),
+    }
+  }
+
+  it('do not tell runs apart by the noise in a table’s statistics', () => {
+    const runs = [toTableRun('rent', 1.1), toTableRun('rent', 0.9)]
+    expect(nameRuns(runs.map((config) => ({ config })))).toEqual(['D-SUM', 'D-SUM (2)'])
+    expect(findOnlyDifference(runs[0], runs[1])).toBeNull()
+  })
+
+  it('name a table by what is predicted', () => {
+    const runs = [toTableRun('rent', 1), toTableRun('price', 1)]
+    expect(nameByDifferences(runs)[0]).toBe('Table “rent” from 1 column of 600 rows')
+  })
+
+  it('name an imported network by its file', () => {
+    const runs = [toImportedRun('a.onnx'), toImportedRun('b.onnx')]
+    expect(nameByDifferences(runs)).toEqual(['a.onnx', 'b.onnx'])
+    expect(describeDifferences(runs[0], runs[1])).toBe('a.onnx')
+    expect(JSON.stringify(listDifferingFields(runs))).not.toContain('sha256')
+  })
 })

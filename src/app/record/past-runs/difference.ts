@@ -30,6 +30,7 @@ import { formatCount } from '../../base/format.ts'
 import { getFieldLabel, getOptionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { chartTexts } from '../charts/texts.ts'
+import { formatModelName, nameJsonSetting } from './json-settings.ts'
 import { formatRunTitle, getAlgorithmTitle, type StoredRun } from './stored-run.ts'
 
 /** The name of a run lists at most this many differences. */
@@ -56,9 +57,11 @@ interface ActiveSetting {
 
 /**
  * Turns a value into text that can be compared. In a typed rule, empty lines and comments are
- * ignored, except for the comment with its name.
+ * ignored, except for the comment with its name. A table is compared without its statistics, which
+ * differential privacy measures with new noise for each run.
  */
 function toComparableText(path: string, value: string | number | boolean): string {
+  if (path === 'table') return nameJsonSetting(path, String(value)) ?? ''
   if (path !== RULE_PATH) return String(value)
   const name = readRuleName(String(value)).trim()
   return formatRuleInOneLine(String(value)) + (name && ` # name: ${name}`)
@@ -80,6 +83,11 @@ function listActiveSettings(config: RunConfig): ActiveSetting[] {
     .filter(({ path }) => !isCrossDevice || path !== 'steps')
     // Nobody has chosen this setting, so it does not tell runs apart.
     .filter(({ path }) => path !== 'repeatableOnPublicData')
+    // An ONNX file gives both the layers and the first weights, and is named once.
+    .filter(
+      ({ path }) =>
+        path !== 'parent' || nameJsonSetting(path, config.parent) !== formatModelName(config),
+    )
     .map((field) => ({
       path: field.path,
       value: toComparableText(field.path, getFieldValue(draft, field)),
@@ -109,9 +117,9 @@ export function describeDifferences(config: RunConfig, otherConfig: RunConfig): 
     : differenceTexts.join(', ')
 }
 
-/** Formats a value with the label of its setting. Algorithms and rules need no label. */
+/** Formats a value with the label of its setting. Algorithms, rules and files need no label. */
 const formatLabeledValue = (path: string, value: string, otherValues: readonly string[]) =>
-  path === 'algorithm.id' || path === RULE_PATH
+  path === 'algorithm.id' || path === RULE_PATH || (path === 'layers' && value.startsWith('{'))
     ? formatSettingValue(path, value, otherValues)
     : `${getFieldLabel(path)} ${formatSettingValue(path, value)}`
 
@@ -246,6 +254,8 @@ export function describeChange(
 
 /** Returns the label of an option without its explanation in parentheses or after a colon. */
 function getShortOptionLabel(path: string, option: string): string {
+  const shortName = nameJsonSetting(path, option)
+  if (shortName) return shortName
   const fullLabel =
     path === 'algorithm.id' ? getAlgorithmTitle(option) : getOptionLabel(option, path)
   return fullLabel.replace(/ \(.*\)$|:.*$/, '')
@@ -275,7 +285,7 @@ export function formatSettingValue(
   if (isFileContentSetting(path)) return truncateText(value)
   return value === 'true' || value === 'false'
     ? chartTexts.runs.switch[value]
-    : getOptionLabel(value, path)
+    : (nameJsonSetting(path, value) ?? getOptionLabel(value, path))
 }
 
 /** Lists the settings that have an effect on a run, formatted for display. */

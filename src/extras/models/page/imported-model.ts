@@ -6,15 +6,24 @@
 
 import { create } from 'zustand'
 import type { LaunchRequest } from '../../../app/api/lab.ts'
-import { addToLog, leaveStartPage, logErrors, setField, useLab } from '../../../app/api/lab.ts'
+import {
+  addToLog,
+  leaveStartPage,
+  logErrors,
+  setDraft,
+  setField,
+  useLab,
+} from '../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../app/api/threads.ts'
 import { buildImportedModel, createWorkersFromModel, type Tab } from '../../../cluster/index.ts'
 import {
   getErrorMessage,
+  getModality,
   parseRunConfig,
   readLayerGraph,
   readStrippedGraph,
 } from '../../../engine/index.ts'
+import { removeDraftFields, resolveDraftConfig } from '../../../library/index.ts'
 import { type OnnxImport, parseNormalization, toOnnxImport } from '../import/index.ts'
 import type { ParsedOnnxModel } from '../import/read-model.ts'
 import { getWeightsRelay, type ImportedWeights } from '../room/weights-relay.ts'
@@ -101,6 +110,10 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
     )
     await saveOwnNetwork(parsedModel)
     const { settings } = setOpenedModel(parsedModel)
+    // The form's data set gives way if it has no images.
+    const { draft } = useLab.getState()
+    if (['text', 'tabular'].includes(getModality(resolveDraftConfig(draft)).id))
+      setDraft(removeDraftFields(draft, 'dataset'))
     for (const [path, value] of Object.entries(settings)) setField(path, value)
     leaveStartPage()
     addToLog('info', importTexts.opened(file.name))

@@ -10,7 +10,7 @@ export const importTexts = {
     } as Record<string, string>,
   },
   reading: (file: string) => `Reading and checking ${file}…`,
-  opened: (file: string) => `${file} is the model of the next run.`,
+  opened: (file: string) => `${file} is the model of the next run on images.`,
   hasSaved: (file: string) => `This browser has an imported model with the name ${file}.`,
   useSaved: 'Use it',
   missingExternalFile: (file: string, other: string) =>

@@ -9,7 +9,7 @@ import { offerTabExamples } from './own-examples.ts'
 import { receiveTableModel, startTableSync } from './tables/learning.ts'
 import { startOwnTextsSync } from './text/share-own-texts.ts'
 import { startTextSampling } from './text/text-samples.ts'
-import { openLanguageModel, receiveLanguageModel } from './text/writing-store.ts'
+import { followTextRuns, openLanguageModel, receiveLanguageModel } from './text/writing-store.ts'
 
 /**
  * Starts the background work for the user's own data: announcing to the room how much this tab has,
@@ -18,6 +18,7 @@ import { openLanguageModel, receiveLanguageModel } from './text/writing-store.ts
 export function connectOwnData({ tab, createBackgroundRun }: Session): void {
   tab.offerExamples(offerTabExamples)
   startTextSampling()
+  followTextRuns()
   if (isEmbedded) return
   void startTeachingSync(tab, createBackgroundRun())
   startOwnTextsSync(tab)

@@ -6,6 +6,7 @@ export const entryTexts = {
   startPageButton: 'Teach it your pictures',
   missedTarget:
     'Nothing was added. Drop pictures on the card of their class, and a folder on the box for folders.',
+  textsNotCollected: 'Nothing was added. To learn from texts, choose “Bring your own texts” first.',
   images: {
     title: 'Teach it together',
     buttonLabel: 'Bring your own pictures',

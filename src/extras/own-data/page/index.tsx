@@ -59,6 +59,8 @@ declare module '../../../app/lab/extras.ts' {
  * does anything.
  */
 let connectOnce: () => Promise<void>
+/** Set by `start`, too. */
+let openModel: (file: File) => Promise<void>
 
 /** Wraps the import of a module, so that it also waits for `connectOnce`. */
 const withConnection =
@@ -80,7 +82,7 @@ async function hasPackedImages(files: File[]) {
     ? /^(?!short\.)\w+\.npy/.test(await npzFile.slice(30, 130).text())
     : files.some(({ name }) => /\.parquet$/i.test(name))
 }
-async function openPackedImages(files: File[]) {
+async function openImages(files: File[]) {
   const { pendingDroppedFiles } = await import('./images/folder-classes.ts')
   pendingDroppedFiles.push(...files)
   showScreen('teach')
@@ -139,6 +141,10 @@ export const ownDataPage: PageExtra = {
       Content: lazyExport(() => import('./terms/TermsBar.tsx'), 'TermsBar'),
       when: isOwnDataInUse,
     },
+    aboveForm: {
+      Content: lazyExport(() => import('./run-facts/RunFacts.tsx'), 'RunFactsCard'),
+      when: ({ run }) => run !== null && findUserData(run.config) !== undefined,
+    },
     belowForm: { Content: OwnDataButtons },
     // The embedding time is not shown for the user's own images, which are embedded in the
     // background.
@@ -176,16 +182,16 @@ export const ownDataPage: PageExtra = {
   },
   /** A dropped file goes to the handler with the highest `priority` that accepts it. */
   fileTypes: [
+    {
+      priority: 85,
+      accepts: ([{ name }]) => /\.safetensors$/i.test(name),
+      open: ([file]) => openModel(file),
+    },
     // “Teach it together” has targets of its own, so only files that have missed them get here.
     {
-      priority: 100,
+      priority: 80,
       accepts: (_, { screen }) => screen === 'teach',
       open: () => addToLog('warning', entryTexts.missedTarget),
-    },
-    {
-      priority: 90,
-      accepts: ([{ name }], { screen }) => screen === 'table' && /\.safetensors$/i.test(name),
-      open: async ([file]) => (await import('./tables/learning.ts')).openTableModel(file),
     },
     // A table may have any file name, so on its screen only the lab's own files are opened otherwise.
     {
@@ -198,7 +204,17 @@ export const ownDataPage: PageExtra = {
       accepts: (_, state) => isCollectingTexts(state),
       open: async (files) => (await loadTextsCard()).addTextFilesAndLog(files),
     },
-    { priority: 75, accepts: hasPackedImages, open: openPackedImages },
+    { priority: 75, accepts: hasPackedImages, open: openImages },
+    {
+      priority: 45,
+      accepts: (files) => files.some(({ type }) => type.startsWith('image/')),
+      open: openImages,
+    },
+    {
+      priority: 10,
+      accepts: (files) => files.every(({ name }) => /\.(txt|md)$/i.test(name)),
+      open: () => addToLog('warning', entryTexts.textsNotCollected),
+    },
     {
       priority: 10,
       accepts: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)),
@@ -215,6 +231,8 @@ export const ownDataPage: PageExtra = {
     let connecting: Promise<void> | undefined
     connectOnce = () =>
       (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
+    openModel = async (file) =>
+      (await withConnection(() => import('./open-model.ts'))()).openModelFile(file, session.tab)
     void waitForState(isOwnDataInUse).then(connectOnce)
     if (isEmbedded) return
     // A tab that joins late may be sent the model of a run that it has not seen.

@@ -47,7 +47,7 @@ it.each([
     const { layout } = agreeOnLayoutLocally(towns.slice(0, tables), { label: 'dear' })
     expect(await agreed(pages[tabs - 1])).toEqual(layout)
     expect(await agreed(pages[0])).toEqual(layout)
-    expect(pages[0].sums.tables.isMasked).toBe(tables >= 3)
+    expect(pages[0].sums.tables.canMask).toBe(tables >= 3)
   },
 )
 

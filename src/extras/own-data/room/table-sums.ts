@@ -74,7 +74,7 @@ export interface RoomTables {
    * whether secure aggregation is possible: there are enough tables, and all browsers have Web
    * Crypto
    */
-  isMasked: boolean
+  canMask: boolean
 }
 
 export class TableSums {
@@ -137,10 +137,10 @@ export class TableSums {
     const choice = hasChosenLabel ? columns : guessedChoice
     const match = choice && matchTables(tableTabs, choice)
     const members = match?.members.map((position) => tableTabs[position]) ?? []
-    const isMasked =
+    const canMask =
       members.length >= MIN_SECURE_AGGREGATION_WORKERS &&
       members.every(({ id }) => presenceByTab.get(id)?.device?.canMask)
-    return { tabs: tableTabs, choice, match, isMasked }
+    return { tabs: tableTabs, choice, match, canMask }
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
@@ -167,14 +167,14 @@ export class TableSums {
     const targetEpsilon = this.proposeEpsilon()
     const settings = addDifferentialPrivacy(parseChoices(choices), targetEpsilon)
     const options = { targetEpsilon, ...givenOptions }
-    const { match, isMasked } = this.tables
+    const { match, canMask } = this.tables
     const rho = chooseRho(resolvePrivacy(settings, options), options.targetEpsilon)
     return this.withAgreedLayout(rho, async ({ layout, notes }, requestHash) => {
       const facts = {
         modality: 'tabular',
         layout,
         ownerCount: match?.members.length ?? 0,
-        canMask: isMasked,
+        canMask,
       } as const
       const run = await configureUserDataRun(facts, settings, options, ({ table, seed }) =>
         this.request<bigint[]>({ about: requestHash, validation: { table, seed } }),
@@ -271,13 +271,13 @@ export class TableSums {
   /** The layout becomes part of the run's settings, which every tab of the room gets. */
   private describeRelease(
     { rho = Number.POSITIVE_INFINITY }: Pick<SumsRequest, 'rho'>,
-    { owners, isMasked }: ReturnType<TableSums['deriveRequest']>,
+    { owners, canMask }: ReturnType<TableSums['deriveRequest']>,
   ): Release {
     const { terms } = this.coordinator
     return {
       reachesOtherDevices: terms.hasOtherDevicesInRoom,
       devices: terms.listDevicesInRoom(),
-      maskedDevices: isMasked ? terms.devices.count(owners.map(({ id }) => id)) : 0,
+      maskedDevices: canMask ? terms.devices.count(owners.map(({ id }) => id)) : 0,
       rho,
     }
   }
@@ -307,14 +307,14 @@ export class TableSums {
    * room has chosen. A requester without a table contributes zeros.
    */
   private deriveRequest(requester: PeerId) {
-    const { tabs, choice, match, isMasked } = this.tables
+    const { tabs, choice, match, canMask } = this.tables
     const owners = match?.members.map((position) => tabs[position]) ?? []
     const members = [...new Set([...owners.map(({ id }) => id), requester])]
     const { selection = null, problem = null } = match ?? {}
     const requestHash = bytesToHex(
-      sha256(new TextEncoder().encode(JSON.stringify([members, choice, selection, isMasked]))),
+      sha256(new TextEncoder().encode(JSON.stringify([members, choice, selection, canMask]))),
     )
-    return { owners, members, choice, selection, problem, isMasked, about: requestHash }
+    return { owners, members, choice, selection, problem, canMask, about: requestHash }
   }
 
   /** Starts or ends this tab's part in a round when the room's state changes. */
@@ -345,7 +345,7 @@ export class TableSums {
     request: SumsRequest,
     derivedRequest: ReturnType<TableSums['deriveRequest']>,
   ): void {
-    const { owners, members, choice, selection, isMasked } = derivedRequest
+    const { owners, members, choice, selection, canMask } = derivedRequest
     const { room } = this
     const { terms } = this.coordinator
     const isOwner = owners.some(({ id }) => id === room.selfId)
@@ -356,7 +356,7 @@ export class TableSums {
     const isDeclined = isOwner && terms.admit('table', release, request.id) !== null
     if (isDeclined || request.onlyAsks) return
     if (isOwner) terms.spend('table', terms.findCost('table', release))
-    const channel = new TableRound(room, request.id, members, isMasked)
+    const channel = new TableRound(room, request.id, members, canMask)
     const result = answerRequest(request, table, { channel, owners, choice, selection })
     // Only the requester awaits the result, so on other tabs a failure would be unhandled.
     result.catch(logIgnored('data', 'adding up the tables’ statistics'))

@@ -12,13 +12,13 @@ import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { createClassKey } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
+import { OpenModelButton } from '../OpenModelButton.tsx'
 import { StoredData } from '../stored/StoredData.tsx'
 import { tableTexts } from '../tables/texts.ts'
 import { ClassCard } from './ClassCard.tsx'
 import { matchFolderClasses, pendingDroppedFiles } from './folder-classes.ts'
 import { expandZipFiles, logLeftOutFiles, readDroppedImages } from './image-files.ts'
-import { OpenModel } from './OpenModel.tsx'
-import { addOwnImages, givenTestImages, listNewImages } from './own-images.ts'
+import { addNewImages, givenTestImages } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
 
 interface Props {
@@ -82,7 +82,7 @@ export function Classes({ cameraClassKey, onCamera }: Props) {
       {!isTraining && (!isLockedByOther || classes.length > 0) && <FolderDropZone />}
       {classes.length === 0 && (
         <Group gap={0} justify="space-between">
-          <OpenModel />
+          <OpenModelButton />
           <Button variant="subtle" leftSection={<Table2Icon />} onClick={() => showScreen('table')}>
             {tableTexts.switchFromImages}
           </Button>
@@ -180,9 +180,8 @@ function FolderDropZone() {
         const classKey = key ?? createClassKey(useLab.getState().room.classes, name)
         // A folder's class has no key if the room lacks it. `nameClass` then adds it.
         if (key === null) await nameClass(classKey, name)
-        folderClass.pictures = [...listNewImages(classKey, pictures)]
+        folderClass.pictures = addNewImages(classKey, pictures)
         repeatedCount += pictures.length - folderClass.pictures.length
-        addOwnImages(classKey, folderClass.pictures)
       }
       const { classes } = useLab.getState().room
       const addedClasses = folderResult.classes.map((folderClass) => ({
@@ -262,10 +261,12 @@ async function addFilesToClass(files: readonly File[], key: string): Promise<voi
     [...leftOut, ...labelFiles.map(({ file }) => ({ file, reason: 'no image' as const }))],
     truncatedFiles,
   )
-  addOwnImages(
+  const addedImages = addNewImages(
     key,
     pictures.map(({ bytes }) => bytes),
   )
+  const repeatedCount = pictures.length - addedImages.length
+  if (repeatedCount > 0) addToLog('warning', words.addedBefore(repeatedCount))
 }
 
 /** Calls `onFiles` with images that are pasted anywhere on the page. */

@@ -11,14 +11,14 @@ import { formatPercent, isActive } from '../../../../app/api/base.ts'
 import { PhoneNote } from '../../../../app/api/dashboard.ts'
 import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { findLatestResult } from '../../../../app/api/records.ts'
+import { RunFacts } from '../run-facts/RunFacts.tsx'
 import { TermsFields } from '../terms/TermsFields.tsx'
 import { BackboneNote } from './BackboneNote.tsx'
 import { canUseBackbone } from './background-embedding.ts'
 import { useBackbone } from './embeddings.ts'
-import { forgetOpenedModel } from './taught-models.ts'
 import { countTrainingImages, isWorthFineTuning } from './teaching-run.ts'
 import { teachTexts as words } from './texts.ts'
-import { type NextRun, useNextRun } from './use-next-run.ts'
+import { forgetStartFile, type NextRun, useNextRun } from './use-next-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
 export function TrainCard({ onStart }: { onStart(): void }) {
@@ -69,9 +69,10 @@ function StartControls({ onStart }: { onStart(): void }) {
         <Status nextRun={nextRun} />
       </div>
       {hasFinishedRun && <ScrollToTryItButton />}
+      <RunFacts dataset="own" />
       {hasFinishedRun && <FineTuningOffer nextRun={nextRun} />}
       <BackboneChoice nextRun={nextRun} />
-      {nextRun.canStart && !nextRun.openedModel && !nextRun.backbone.isUsed && (
+      {nextRun.canStart && !nextRun.startFile && !nextRun.backbone.isUsed && (
         <Checkbox
           label={words.largeImages}
           description={nextRun.sizeText}
@@ -93,7 +94,7 @@ function StartControls({ onStart }: { onStart(): void }) {
 
 /** Says why the run cannot start or is waiting, and from which opened model it will continue. */
 function Status({
-  nextRun: { isLockedByOther, blocker, isWaiting, backbone, openedModel },
+  nextRun: { isLockedByOther, blocker, isWaiting, backbone, startFile, openedModel },
 }: {
   nextRun: NextRun
 }) {
@@ -110,11 +111,11 @@ function Status({
           {words.backbone.waitingForEmbeddings(backbone.localStatus === 'busy', backbone.busyTabs)}
         </p>
       )}
-      {openedModel && (
+      {startFile && (
         <p>
-          {words.continuesFrom(openedModel.name)}{' '}
-          {!openedModel.hasKnownSplit && `${words.unknownSplit} `}
-          <button type="button" className="plain" onClick={forgetOpenedModel}>
+          {words.continuesFrom(startFile)}{' '}
+          {openedModel && !openedModel.hasKnownSplit && `${words.unknownSplit} `}
+          <button type="button" className="plain" onClick={forgetStartFile}>
             {words.startFromScratch}
           </button>
         </p>
@@ -136,7 +137,7 @@ function FineTuningOffer({ nextRun }: { nextRun: NextRun }) {
         findLatestResult(metrics, run.config)?.accuracy.averaged ?? 1,
       ),
   )
-  if (!mayGain || !nextRun.backbone.isAvailable || nextRun.openedModel || !nextRun.canStart)
+  if (!mayGain || !nextRun.backbone.isAvailable || nextRun.startFile || !nextRun.canStart)
     return null
   return (
     <>
@@ -154,7 +155,7 @@ function FineTuningOffer({ nextRun }: { nextRun: NextRun }) {
 }
 
 function BackboneChoice({
-  nextRun: { backbone, blocker, openedModel, isLockedByOther },
+  nextRun: { backbone, blocker, startFile, isLockedByOther },
 }: {
   nextRun: NextRun
 }) {
@@ -167,7 +168,7 @@ function BackboneChoice({
       {localStatus !== 'missing' && tabsWithoutBackbone.length > 0 && !blocker && (
         <p className="dim">{words.backbone.missingInTabs(tabsWithoutBackbone)}</p>
       )}
-      {backbone.isAvailable && !openedModel && !isLockedByOther && (
+      {backbone.isAvailable && !startFile && !isLockedByOther && (
         <Checkbox
           label={words.backbone.use}
           description={words.backbone.help}
@@ -232,6 +233,7 @@ function TrainingProgress() {
       <p>{config.dataset === 'own' ? text : words.otherRun}</p>
       <Progress size="lg" value={100 * fraction} aria-label={words.progress} />
       <PhoneNote />
+      <RunFacts dataset="own" />
       <Button
         size="sm"
         variant="default"

@@ -20,6 +20,7 @@ import {
   usesBackbone,
 } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
+import { OpenModelButton } from '../OpenModelButton.tsx'
 import { saveModelPage } from '../save-page.ts'
 import { BackboneNote } from './BackboneNote.tsx'
 import { Camera } from './Camera.tsx'
@@ -28,7 +29,6 @@ import { DrawingPad } from './DrawingPad.tsx'
 import { diagnoseUnreadableFile, readImageFile } from './decode-images.ts'
 import { useBackbone } from './embeddings.ts'
 import { logLeftOutFiles } from './image-files.ts'
-import { OpenModel } from './OpenModel.tsx'
 import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
 import { captureModelImage } from './shrink.ts'
 import {
@@ -160,7 +160,7 @@ export function TryIt({ isCameraOn, onCamera }: Props) {
       ) : (
         <>
           <p className="empty">{words.tryEmpty}</p>
-          <OpenModel />
+          <OpenModelButton />
         </>
       )}
     </section>
@@ -380,7 +380,7 @@ function ExportButtons({ trained: togetherModel, shownExample }: ExportButtonsPr
       >
         safetensors
       </Button>
-      <OpenModel />
+      <OpenModelButton />
     </Group>
   )
 }

@@ -6,9 +6,9 @@ import { splitExamples } from '../../pipeline/split.ts'
 import { buildSimulatedShards, offerTabExamples } from '../own-examples.ts'
 import { noteTrainedModel } from './learned-images.ts'
 import {
+  addNewImages,
   addOwnImages,
   givenTestImages,
-  listNewImages,
   replaceOwnImages,
   useOwnImages,
 } from './own-images.ts'
@@ -40,8 +40,8 @@ test('simulated workers test on the given test images, and train on none of them
 
 test('an image is new unless its class has it already', () => {
   addOwnImages('a', [createImage(1)])
-  expect(listNewImages('a', [createImage(1), createImage(2)])).toEqual([createImage(2)])
-  expect(listNewImages('b', [createImage(1)])).toHaveLength(1)
+  expect(addNewImages('a', [createImage(1), createImage(2)])).toEqual([createImage(2)])
+  expect(addNewImages('b', [createImage(1)])).toHaveLength(1)
 })
 
 /** Adds images of these shades, lets a tab's run begin and end, and returns what it has used. */

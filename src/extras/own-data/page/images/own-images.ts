@@ -107,13 +107,16 @@ export const restoreOwnImages = (addedImages: readonly Omit<OwnImage, 'id'>[]): 
 export const replaceOwnImages = (images: readonly Omit<OwnImage, 'id'>[]): void =>
   useOwnImages.setState({ pictures: addIds(images) })
 
-/** Returns those of the images that this tab's class with this key does not have yet. */
-export function listNewImages(key: string, images: readonly Uint8Array[]): readonly Uint8Array[] {
+/** Adds those of the images that this tab's class with this key does not have yet, and returns them. */
+export function addNewImages(key: string, images: readonly Uint8Array[]): Uint8Array[] {
   const classImages = useOwnImages.getState().pictures.filter((image) => image.key === key)
-  if (classImages.length === 0) return images
   const computeHash = (bytes: Uint8Array) => bytesToHex(sha256(bytes))
   const knownHashes = new Set(classImages.map(({ bytes }) => computeHash(bytes)))
-  return images.filter((bytes) => !knownHashes.has(computeHash(bytes)))
+  const newImages = images.filter(
+    (bytes) => knownHashes.size === 0 || !knownHashes.has(computeHash(bytes)),
+  )
+  addOwnImages(key, newImages)
+  return newImages
 }
 
 /** Removes an image, and shows the message with an offer to undo that. */

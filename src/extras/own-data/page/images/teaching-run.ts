@@ -18,6 +18,7 @@ import { hidesClasses } from '../../room/taught-classes.ts'
 import { listSimulatedFriends, type Participant } from './friends.ts'
 import {
   buildFineTuningSettings,
+  buildImportedSettings,
   buildLinearProbeSettings,
   buildScratchSettings,
 } from './teaching-settings.ts'
@@ -147,12 +148,14 @@ export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
 }
 
 /**
- * How a room learns: from pixels, from the backbone's embeddings, or by fine-tuning the backbone.
+ * How a room learns: from pixels, from the backbone's embeddings, by fine-tuning the backbone, or
+ * from an imported network, whose layer graph is `layers`.
  */
 export type TrainingMode =
   | { from: 'pixels'; size: RunConfig['imageSize'] }
   | { from: 'embeddings' }
   | { from: 'fine-tuning' }
+  | { from: 'imported'; layers: string }
 
 /**
  * Returns the settings of the room's next run.
@@ -172,6 +175,8 @@ export function buildNextRunSettings(
     config = buildScratchSettings(classNames, workerCount, imageCount, mode.size)
   else if (mode.from === 'embeddings')
     config = buildLinearProbeSettings(classNames, workerCount, imageCount)
+  else if (mode.from === 'imported')
+    config = buildImportedSettings(classNames, workerCount, imageCount, mode.layers)
   else config = buildFineTuningSettings(classNames, workerCount, imageCount)
   const needsNoise = room.tabs.some(
     (tab) => wouldTrain(tab) && readTerms(tab, 'pictures').differentialPrivacy,

@@ -1,9 +1,10 @@
-/* The settings of the three ways in which “Teach it together” trains. They need no page. */
+/* The settings of the ways in which “Teach it together” trains. They need no page. */
 
 import {
   countEpochExamples,
   type RunConfig,
   type RunConfigInput,
+  tryResolveConfig,
 } from '../../../../engine/index.ts'
 
 const BATCH_SIZE = 16
@@ -78,4 +79,19 @@ export function buildFineTuningSettings(
     steps,
     evaluateEvery: 0,
   }
+}
+
+/** Returns the settings for an imported network. Its recipe adds the hyperparameters. */
+export function buildImportedSettings(
+  classNames: string[],
+  workerCount: number,
+  imageCount: number,
+  layers: string,
+): RunConfigInput {
+  const network = { model: 'own-layers', layers } as const
+  const { imageSize } = tryResolveConfig(
+    { dataset: 'own', ...network },
+    { frontEnd: 'form' },
+  ).config
+  return { ...buildScratchSettings(classNames, workerCount, imageCount, imageSize), ...network }
 }

@@ -31,7 +31,7 @@ import { useBackbone } from './embeddings.ts'
 import { listSimulatedFriends } from './friends.ts'
 import { buildOwnImageExamples, countImagesByClass, useOwnImages } from './own-images.ts'
 import { persistImages } from './stored-images.ts'
-import { useTaughtModels } from './taught-models.ts'
+import { forgetOpenedModel, useTaughtModels } from './taught-models.ts'
 import { buildScratchSettings } from './teaching-settings.ts'
 import { teachTexts } from './texts.ts'
 
@@ -44,6 +44,10 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
   useInsight.subscribe(showReportedModels)
   showReportedModels(useInsight.getState())
   showSoloRun(soloRun)
+  // Of an opened model and an imported network, the next run starts from the later one.
+  useLab.subscribe(({ draft }, previous) => {
+    if (draft.layers && draft.layers !== previous.draft.layers) forgetOpenedModel()
+  })
   useLab.subscribe(({ run }, previous) => {
     if (run?.phase === previous.run?.phase && run?.id === previous.run?.id) return
     const isRunning: boolean = isActive(run)
@@ -56,8 +60,9 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
       const averagedModel = useTaughtModels.getState().models?.together
       if (averagedModel) getModelRelay(tab).share(averagedModel)
       // There is no solo run if `lab run` has given all tabs their shards. Such a shard is not
-      // among the page's images, and the tab's worker still has to be saved.
-      if (run.workers.length > 1 && !tab.doAllTabsHaveShards)
+      // among the page's images, and the tab's worker still has to be saved. Nor is there one
+      // after a model from a file, because it would not begin with the same weights.
+      if (run.workers.length > 1 && !tab.doAllTabsHaveShards && !run.config.parent)
         soloRun.start(toSoloConfig(run.config), undefined, [buildOwnImageExamples(run.config)])
     }
   })

@@ -205,9 +205,6 @@ export const teachTexts = {
   openModel: 'Open a model…',
   openFile: 'safetensors file of a model',
   notOpened: (file: string, reason: string) => `${file}: ${reason}`,
-  /** continues a sentence that begins with the name of a file */
-  notAnImageModel: (model: string) =>
-    `has the model ${model}, which learns text; to write with it, open it on the dashboard, in the view Writing`,
   continuesFrom: (file: string) => `Training will continue from ${file}.`,
   unknownSplit:
     'It was trained elsewhere. To train it further, add folders named train and test, with test pictures that are new to it.',

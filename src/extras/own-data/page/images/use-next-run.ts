@@ -5,8 +5,15 @@
 
 import { useEffect, useState } from 'react'
 import { isLockedByOtherTab } from '../../../../app/api/base.ts'
-import { useLab } from '../../../../app/api/lab.ts'
-import { isPretrained, logIgnored, type TrainedModel } from '../../../../engine/index.ts'
+import { type LabState, setDraft, useLab } from '../../../../app/api/lab.ts'
+import { formatModelName } from '../../../../app/api/records.ts'
+import {
+  isImported,
+  isPretrained,
+  logIgnored,
+  type TrainedModel,
+} from '../../../../engine/index.ts'
+import { removeDraftFields } from '../../../../library/index.ts'
 import { useDataActions } from '../actions.ts'
 import { canUseBackbone, getBackboneStatus } from './background-embedding.ts'
 import { useRoomWithDeviceCounts } from './device-counts.ts'
@@ -30,7 +37,10 @@ export function useNextRun(onStart: () => void) {
   const openedModel = useTaughtModels((state) => state.openedModel)
   const advice = checkTeachingReadiness(useRoomWithDeviceCounts())
   const isLockedByOther = isLockedByOtherTab(room)
-  const backbone = useBackboneChoice(openedModel?.trained)
+  const importedLayers = useLab(findImportedLayers)
+  const importedFile =
+    importedLayers && formatModelName({ model: 'own-layers', layers: importedLayers })
+  const backbone = useBackboneChoice(openedModel?.trained, importedLayers !== null)
   // Until the user chooses, the next run has the image size of the last one.
   const [sizeChoice, setUsesLargeImages] = useState<boolean | null>(null)
   const usesLargeImages =
@@ -41,6 +51,8 @@ export function useNextRun(onStart: () => void) {
   let defaultMode: TrainingMode = { from: 'pixels', size: imageSize.size }
   if (isPretrained(openedModel?.trained.model)) defaultMode = { from: 'fine-tuning' }
   else if (backbone.isUsed) defaultMode = { from: 'embeddings' }
+  else if (importedLayers && !openedModel)
+    defaultMode = { from: 'imported', layers: importedLayers }
   const start = (mode: TrainingMode = defaultMode) => {
     onStart()
     const config = buildNextRunSettings(room, mode, openedModel?.trained)
@@ -60,6 +72,8 @@ export function useNextRun(onStart: () => void) {
   const startOrToggleWaiting = () => (backbone.mustWait ? setWaiting(!isWaiting) : start())
   return {
     ...advice,
+    /** the name of the file from whose model the run continues */
+    startFile: openedModel?.name ?? importedFile,
     openedModel,
     isLockedByOther,
     canStart,
@@ -73,11 +87,24 @@ export function useNextRun(onStart: () => void) {
   }
 }
 
+/** Returns the layer graph of the ONNX file that is the model of the dashboard's form. */
+function findImportedLayers({ draft }: LabState): string | null {
+  const network = { model: String(draft.model), layers: String(draft.layers) }
+  return isImported(network) ? network.layers : null
+}
+
+/** Takes back the choice of a model from a file, so that the next run starts without one. */
+export function forgetStartFile(): void {
+  forgetOpenedModel()
+  const state = useLab.getState()
+  if (findImportedLayers(state)) setDraft(removeDraftFields(state.draft, 'model', 'layers'))
+}
+
 /**
  * Decides whether the next run starts from the pretrained backbone. For a model from a file, that
  * is fixed.
  */
-function useBackboneChoice(modelFromFile?: TrainedModel) {
+function useBackboneChoice(modelFromFile: TrainedModel | undefined, hasImportedNetwork: boolean) {
   const room = useLab((state) => state.room)
   const localStatus = useBackbone(getBackboneStatus)
   const [isWanted, setWanted] = useState(true)
@@ -85,7 +112,9 @@ function useBackboneChoice(modelFromFile?: TrainedModel) {
   const isAvailable =
     canUseBackbone(room) && localStatus !== 'missing' && tabsWithoutBackbone.length === 0
   // A model with `rowsFrom` was trained on the backbone's embeddings.
-  const isUsed = modelFromFile ? modelFromFile.rowsFrom !== undefined : isAvailable && isWanted
+  const isUsed = modelFromFile
+    ? modelFromFile.rowsFrom !== undefined
+    : isAvailable && isWanted && !hasImportedNetwork
   return {
     localStatus,
     tabsWithoutBackbone,

@@ -1,6 +1,6 @@
 /*
  * The training card of the screen "Learn from a table". Before a run starts, the tabs agree on the
- * columns and their scales. "Masked" means that they use secure aggregation.
+ * columns and their scales.
  */
 
 import { Button, Group, NativeSelect, Progress } from '@mantine/core'
@@ -11,6 +11,7 @@ import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { teachTexts } from '../images/texts.ts'
+import { RunFacts } from '../run-facts/RunFacts.tsx'
 import { TermsFields } from '../terms/TermsFields.tsx'
 import { useTableResults } from './learning.ts'
 import { useOwnTable } from './own-table.ts'
@@ -22,7 +23,7 @@ const words = tableTexts.train
 /** The button that starts training, its progress, and who takes part. */
 export function TrainTables() {
   const actions = useActions()
-  const { tabs, match: tableMatch, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
+  const { tabs, match: tableMatch, isAgreeing, isSimulated, notes } = useNextTables()
   const run = useLab((state) => state.run)
   const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
   const hasTable = useOwnTable(({ tabTable }) => tabTable !== null)
@@ -36,12 +37,6 @@ export function TrainTables() {
   // If the host refuses the run, the user sees a notice, so the error is ignored here.
   const start = () =>
     void learnFromTables({ model: model || undefined }).catch(logIgnored('run', 'starting a run'))
-  const describePrivacy = () => {
-    if (isSimulated) return words.simulated
-    if (isMasked) return words.masked
-    return hasTable && workerCount < 2 && words.aloneHint
-  }
-  const privacyNote = describePrivacy()
   const firstRunLabel = workerCount > 1 ? words.together : words.alone
   const startLabel = isTrained ? words.trainAgain : firstRunLabel
   const handleStart = isAgreeing ? undefined : start
@@ -77,6 +72,7 @@ export function TrainTables() {
           <p className="problem">{run.message}</p>
         )}
       </div>
+      <RunFacts dataset="own-table" />
       {!isLockedByOther && (
         <NativeSelect
           label={words.model}
@@ -105,7 +101,8 @@ export function TrainTables() {
           </p>
         ))}
       {!hasTable && <p className="dim">{words.watching}</p>}
-      {privacyNote && <p className="dim">{privacyNote}</p>}
+      {isSimulated && <p className="dim">{words.simulated}</p>}
+      {!isSimulated && hasTable && workerCount < 2 && <p className="dim">{words.aloneHint}</p>}
     </section>
   )
 }

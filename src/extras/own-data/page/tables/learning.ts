@@ -12,7 +12,7 @@ import {
   useInsight,
   useLab,
 } from '../../../../app/api/lab.ts'
-import { readSafetensors, type Tab } from '../../../../cluster/index.ts'
+import type { Tab } from '../../../../cluster/index.ts'
 import { formatNameList, getErrorMessage, logIgnored, sum } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
@@ -32,20 +32,9 @@ interface TableResults {
 
 export const useTableResults = create<TableResults>()(() => ({ trained: null, findings: null }))
 
-/** Shows the model of a run in which this tab did not train. */
+/** Shows a model from a file, or of a run in which this tab did not train. */
 export const receiveTableModel = (trainedModel: TableModel): void =>
   useTableResults.setState({ trained: trainedModel, findings: null })
-
-/** Shows the model in a safetensors file, beside this tab's table. */
-export async function openTableModel(file: File): Promise<void> {
-  try {
-    const trainedModel = readSafetensors(new Uint8Array(await file.arrayBuffer()))
-    if (!isTableModel(trainedModel)) throw new Error(tableTexts.notATableModel)
-    receiveTableModel(trainedModel)
-  } catch (error) {
-    addToLog('error', `${file.name} ${getErrorMessage(error)}.`)
-  }
-}
 
 export function startTableSync(tab: Tab): void {
   syncNextTables(tab)

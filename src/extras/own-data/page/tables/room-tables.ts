@@ -2,16 +2,20 @@
  * Keeps track of the tables of the next run: those of the room's tabs, or, while no other tab has
  * one, the parts of this tab's table as simulated owners. Tabs share only schemas (column names
  * and kinds), and agree on a layout (the columns with their scales) just before a run. `choice`
- * says which columns are used and which is the label, `match.members` are the positions of the
- * tables that fit it, and `isMasked` means secure aggregation.
+ * says which columns are used and which is the label, and `match.members` are the positions of the
+ * tables that fit it.
  */
 
 import { create } from 'zustand'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
-import { addDifferentialPrivacy, RunRefused, type Tab } from '../../../../cluster/index.ts'
+import {
+  addDifferentialPrivacy,
+  asksForSecureAggregation,
+  RunRefused,
+  type Tab,
+} from '../../../../cluster/index.ts'
 import {
   getErrorMessage,
-  MIN_SECURE_AGGREGATION_WORKERS,
   type RunConfig,
   type RunConfigInput,
   type TableLayout,
@@ -20,7 +24,6 @@ import { prepareUserDataRun } from '../../pipeline/prepare.ts'
 import { agreeOnLayoutLocally, createTableSource } from '../../pipeline/table-source.ts'
 import { proposeForSimulation } from '../../room/owners.ts'
 import { getTableSums, type RoomTables } from '../../room/table-sums.ts'
-import type { ColumnChoice } from '../../tables/column-choice.ts'
 import { matchTables } from '../../tables/match-tables.ts'
 import { getTableOutline } from '../../tables/outline.ts'
 import type { Table } from '../../tables/table.ts'
@@ -28,7 +31,7 @@ import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { reportTableProblem, useOwnTable } from './own-table.ts'
 import { tableTexts } from './texts.ts'
 
-export interface NextTables extends RoomTables {
+export interface NextTables extends Pick<RoomTables, 'tabs' | 'choice' | 'match'> {
   isSimulated: boolean
   /** whether the tabs are adding up their column statistics, after which the run begins */
   isAgreeing: boolean
@@ -40,7 +43,6 @@ export const useNextTables = create<NextTables>()(() => ({
   tabs: [],
   choice: null,
   match: null,
-  isMasked: false,
   isSimulated: false,
   isAgreeing: false,
   notes: [],
@@ -77,10 +79,16 @@ export function syncNextTables(tab: Tab): void {
     const otherTab = roomTables.tabs.find(({ id }) => id !== room.selfId)
     const previous = useNextTables.getState()
     const isSimulated = !otherTab && simulatedOwners.length > 1
-    const nextTables = isSimulated
-      ? matchSimulatedTables(simulatedOwners, roomTables.choice)
-      : addOwnOutline(roomTables, room.selfId)
-    useNextTables.setState({ ...nextTables, isSimulated, isAgreeing: requester !== undefined })
+    const { choice } = roomTables
+    const tabs = isSimulated ? simulatedOwners : addOwnOutline(roomTables, room.selfId)
+    const match = choice && matchTables(tabs, choice)
+    useNextTables.setState({
+      tabs,
+      choice,
+      match,
+      isSimulated,
+      isAgreeing: requester !== undefined,
+    })
     if (!otherTab || previous.tabs.length > 0 || !canFollowOtherTab(useLab.getState())) return
     showScreen('table')
     addToLog('info', tableTexts.otherTabAddedTable(otherTab.name))
@@ -112,23 +120,11 @@ export function syncNextTables(tab: Tab): void {
 }
 
 /** Shows this tab's table with its categories and its exact size, which the room does not know. */
-function addOwnOutline(roomTables: RoomTables, selfId: string): RoomTables {
+function addOwnOutline({ tabs }: RoomTables, selfId: string): RoomTables['tabs'] {
   const { tabTable } = useOwnTable.getState()
-  const tabs = roomTables.tabs.map((tab) =>
+  return tabs.map((tab) =>
     tab.id === selfId && tabTable ? { ...tab, outline: getTableOutline(tabTable) } : tab,
   )
-  return { ...roomTables, tabs, match: roomTables.choice && matchTables(tabs, roomTables.choice) }
-}
-
-function matchSimulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
-  const match = choice && matchTables(tabs, choice)
-  return {
-    tabs,
-    choice,
-    match,
-    isMasked:
-      (match?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined,
-  }
 }
 
 /**
@@ -166,7 +162,12 @@ export async function configureTables(
 ): Promise<RunConfig> {
   const tableSums = getTableSums(tab)
   const { match, choice, isSimulated } = useNextTables.getState()
-  const settings = model ? { model } : {}
+  // Tables get secure aggregation by default, unless all their owners have turned it off.
+  const isMaskingWanted = asksForSecureAggregation(listOwnerTerms(tab), 'table')
+  const settings = {
+    ...(model && { model }),
+    ...(!isMaskingWanted && { secureAggregation: false }),
+  }
   const { targetEpsilon } = proposeForSimulation(tab, 'table')
   const localTables = isSimulated && match && getWorkerTables(match.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })
@@ -184,6 +185,17 @@ export async function configureTables(
   } finally {
     useNextTables.setState({ isAgreeing: tableSums.requester !== undefined })
   }
+}
+
+/** Returns the terms of the next run's tables. Simulated owners have those of this tab. */
+function listOwnerTerms({ room, coordinator }: Tab) {
+  const { tabs, match, isSimulated } = useNextTables.getState()
+  return (match?.members ?? []).flatMap((position) => {
+    const { id } = tabs[position]
+    return isSimulated || id === room.selfId
+      ? coordinator.terms.getState()
+      : (coordinator.getState().tabs.get(id) ?? [])
+  })
 }
 
 /**

@@ -20,8 +20,6 @@ export const tableTexts = {
     'Your rows never leave this tab. Others see the names of your columns, and without differential privacy also your categories and the sizes of your classes.',
   otherTabAddedTable: (name: string) =>
     `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
-  notATableModel: 'has a model that has not learned from a table',
-  notAnImageModel: 'is the model of a table, and cannot name pictures',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
   controls: {
     missing: '“Also counts as missing”',
@@ -97,12 +95,10 @@ export const tableTexts = {
     training: (workers: number, fraction: number) =>
       `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${formatWholePercent(fraction)}`,
     model: 'Model',
-    models: { '': 'Chosen by validation', logistic: 'Linear', 'mlp-ple': 'MLP' },
+    models: { '': 'Automatic', logistic: 'Linear', 'mlp-ple': 'MLP' },
     modelHelp:
       'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
     simulated: 'All of these are simulated in this tab.',
-    /** "Masked" means hidden by secure aggregation. */
-    masked: 'Sums and models are masked: nobody sees those of a single table.',
     aloneHint:
       'Invite others with tables like yours, or divide your rows to see what learning together gives.',
     watching: 'Without a table, this tab still gets the model at the end.',

@@ -15,7 +15,6 @@ import { writingTexts as words } from './texts.ts'
 import {
   AVERAGED_MODEL,
   OPENED_MODEL,
-  openLanguageModel,
   startWriting,
   stopWriting,
   updateWriting,
@@ -70,7 +69,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
     return (
       <Group gap="8px 14px">
         {run?.phase === 'replay' && <p className="dim">{words.replayed}</p>}
-        <OpenModelButton onOpen={openLanguageModel} />
+        <OpenModelButton />
       </Group>
     )
   const prompt = typedPrompt ?? (run?.config.dataset === 'own-texts' ? '' : words.example)
@@ -95,7 +94,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         >
           {isWriting ? words.stop : words.start}
         </Button>
-        {options.length > 1 && (
+        {(options.length > 1 || selectedOption.value === OPENED_MODEL) && (
           <NativeSelect
             aria-label={words.model}
             value={selectedOption.value}
@@ -103,7 +102,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
             data={options.map(({ value, label }) => ({ value, label }))}
           />
         )}
-        <OpenModelButton onOpen={openLanguageModel} />
+        <OpenModelButton />
         <TemperatureSlider />
       </Group>
       {text && (

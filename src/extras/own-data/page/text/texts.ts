@@ -31,8 +31,7 @@ export const writingTexts = {
   averagedModel: 'Everyone’s model',
   same: 'every worker has it now',
   /** continues a sentence that begins with the name of a file */
-  notALanguageModel: (model: string) =>
-    `has the model ${model}, which recognizes pictures; open it in “Teach it together”`,
+  openedDuringRun: 'is a language model. Stop the run, and open it again to write with it',
   localModelOf: (name: string) => `${isolateBidi(name)}’s own`,
   temperature: 'Temperature',
   temperatureHelp:

@@ -5,12 +5,7 @@
 
 import { create } from 'zustand'
 import { addInsight, addToLog, useLab } from '../../../../app/api/lab.ts'
-import {
-  getErrorMessage,
-  isTextModel,
-  LabError,
-  type TrainedModel,
-} from '../../../../engine/index.ts'
+import { getErrorMessage, isText, type TrainedModel } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
 import { MAX_GENERATED_CHARACTERS } from '../../text/generated-words.ts'
 import { generateTextInThread } from '../threads.ts'
@@ -52,7 +47,7 @@ export async function startWriting(trainedModel: TrainedModel, beginning: string
   useWriting.setState({ text: { beginning, continuation: '' }, isWriting: true })
   const appendWord = (word: string) =>
     useWriting.setState(({ text }) => ({
-      text: { beginning, continuation: (text?.continuation ?? '') + word },
+      text: text && { beginning, continuation: text.continuation + word },
     }))
   const [seed] = crypto.getRandomValues(new Uint32Array(1))
   try {
@@ -74,10 +69,16 @@ export async function startWriting(trainedModel: TrainedModel, beginning: string
 }
 
 /** Selects a language model from a file. */
-export function openLanguageModel(trainedModel: TrainedModel, name: string): void {
-  if (!isTextModel(trainedModel.model))
-    throw new LabError('model', writingTexts.notALanguageModel(trainedModel.model))
+export const openLanguageModel = (trainedModel: TrainedModel, name: string): void =>
   useWriting.setState({ openedModel: { name, trained: trainedModel }, selectedModel: OPENED_MODEL })
+
+/** Selects the model of each run on texts that comes on screen, and clears what another one wrote. */
+export function followTextRuns(): void {
+  useLab.subscribe(({ run }, previous) => {
+    if (!run || run.id === previous.run?.id || !isText(run.config.dataset)) return
+    stopWriting()
+    useWriting.setState({ selectedModel: AVERAGED_MODEL, text: null })
+  })
 }
 
 export const updateWriting = (

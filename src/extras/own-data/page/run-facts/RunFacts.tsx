@@ -1,0 +1,41 @@
+import { isActive, type ShownRun, type ShownTab } from '../../../../app/api/base.ts'
+import { useLab } from '../../../../app/api/lab.ts'
+import type { RunConfig } from '../../../../engine/index.ts'
+import { describeRun } from './describe-run.ts'
+
+/** Says what the run on screen is, unless it has failed or is not on this data set. */
+export function RunFacts({
+  dataset,
+  className,
+}: {
+  dataset: RunConfig['dataset']
+  className?: string
+}) {
+  const run = useLab((state) => state.run)
+  const tabs = useLab(({ room }) => room.tabs)
+  if (run?.config.dataset !== dataset || run.phase === 'failed') return null
+  const isUnderWay: boolean = isActive(run)
+  const title = isUnderWay || run.phase === 'replay' ? 'This run' : 'Last run'
+  return (
+    <section className={className} aria-label={title}>
+      <h3>{title}</h3>
+      {describeRun(run.config, listOwners(run, tabs)).map((sentence) => (
+        <p key={sentence} className="dim">
+          {sentence}
+        </p>
+      ))}
+    </section>
+  )
+}
+
+/** The same above the dashboard's form, whose choices the terms may have added to. */
+export function RunFactsCard() {
+  const dataset = useLab(({ run }) => run?.config.dataset)
+  return dataset && <RunFacts dataset={dataset} className="card" />
+}
+
+/** Today's terms say nothing about a recorded run. */
+function listOwners({ phase, simulation, workers }: ShownRun, tabs: readonly ShownTab[]) {
+  if (phase === 'replay') return []
+  return tabs.filter((tab) => (simulation ? tab.self : workers.some(({ id }) => id === tab.id)))
+}

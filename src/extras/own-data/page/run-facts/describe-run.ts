@@ -1,0 +1,73 @@
+/*
+ * Puts into words what a run on own data is. All of it is read from the run's configuration, so
+ * every tab says the same, whatever its user has chosen. The terms only name who requires it.
+ */
+
+import { formatStepCount, isolateBidi, type ShownTab } from '../../../../app/api/base.ts'
+import {
+  formatModelName,
+  formatSettingValue,
+  getAlgorithmTitle,
+} from '../../../../app/api/records.ts'
+import { countDevices, readTerms } from '../../../../cluster/index.ts'
+import {
+  findDifferentialPrivacy,
+  findPartnerKind,
+  findUserData,
+  hasSecureAggregation,
+  type RunConfig,
+} from '../../../../engine/index.ts'
+import { formatTabs } from '../images/texts.ts'
+
+export type RunOwner = Pick<ShownTab, 'name' | 'self' | 'terms' | 'device'>
+
+/** @param owners the tabs whose data the run trains on */
+export function describeRun(config: RunConfig, owners: readonly RunOwner[]): string[] {
+  const { algorithm, steps, workers } = config
+  const sendsVectors = workers > 1 && findPartnerKind(config) !== 'nobody'
+  return [
+    `${formatModelName(config)}, ${getAlgorithmTitle(algorithm)}, ${formatStepCount(config, steps)}.`,
+    ...(sendsVectors ? [describeSecureAggregation(config, owners)] : []),
+    describeDifferentialPrivacy(config, owners),
+    ...describeAttackAndDefense(config),
+  ]
+}
+
+function describeSecureAggregation(config: RunConfig, owners: readonly RunOwner[]): string {
+  if (!hasSecureAggregation(config))
+    return 'No secure aggregation: workers see what the others send.'
+  // The term protects from other devices only.
+  const clause = countDevices(owners) > 1 ? nameRequirers(config, owners, 'secureAggregation') : ''
+  return `Secure aggregation${clause}: workers see only sums.`
+}
+
+const describeDifferentialPrivacy = (config: RunConfig, owners: readonly RunOwner[]) =>
+  findDifferentialPrivacy(config)
+    ? `Differential privacy${nameRequirers(config, owners, 'differentialPrivacy')}.`
+    : 'No differential privacy.'
+
+/** Returns the clause that names the owners who have this term, or nothing if there are none. */
+function nameRequirers(
+  config: RunConfig,
+  owners: readonly RunOwner[],
+  term: 'secureAggregation' | 'differentialPrivacy',
+): string {
+  const kind = findUserData(config)?.presenceField
+  const names = owners
+    .filter((owner) => kind && readTerms(owner, kind)[term])
+    .map(({ name, self }) => (self ? 'this tab' : isolateBidi(name)))
+  return names.length > 0 ? `, which the terms of ${formatTabs(names)} require` : ''
+}
+
+function describeAttackAndDefense({ attack, attackers, workers, robustAggregation }: RunConfig) {
+  const sentences: string[] = []
+  if (attack !== 'none')
+    sentences.push(
+      `Attack by ${attackers} of ${workers} workers: ${formatSettingValue('attack', attack)}.`,
+    )
+  if (robustAggregation !== 'none')
+    sentences.push(
+      `Robust aggregation: ${formatSettingValue('robustAggregation', robustAggregation)}.`,
+    )
+  return sentences
+}
