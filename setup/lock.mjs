@@ -15,8 +15,7 @@ const MAX_REFUSALS = 10
 
 /**
  * @typedef {object} LockOptions
- * @property {(holder: { pid: string, host: string, isActive: boolean }) => void} [onWait] called at
- * each tick while another holds the lock; `isActive` if that one has touched it since the last tick
+ * @property {() => void} [onWait] called at each tick while another holds the lock
  * @property {AbortSignal} [signal]
  * @property {number} [tickMs] how often the holder touches the lock, and waiters look at it
  * @property {number} [expiryTicks] after how many ticks without a touch the lock expires. Waiters
@@ -61,7 +60,7 @@ export async function acquireLock(lockFile, options = {}) {
     // A waiter was killed while it removed the lock.
     if (untouchedTicks === 2 * expiryTicks) rmSync(getClaimFile(lockFile), { force: true })
     if (isStale && (await removeStaleLock(lockFile, seen))) continue
-    onWait?.({ pid, host, isActive: lastSeen !== undefined && untouchedTicks === 0 })
+    onWait?.()
     lastSeen = seen
     await sleep(tickMs)
   }

@@ -5,7 +5,6 @@
 
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import {
   CheckpointError,
   type OpenedCheckpoint,
@@ -26,10 +25,10 @@ import { applyRequestedLength } from './longer-run.ts'
 import {
   CHECKPOINT_FILE,
   getRunCommandName,
+  lockRunFolder,
   MODEL_FILE,
   ResultsError,
   readRunSummary,
-  SUMMARY_INTERVAL_MS,
 } from './results.ts'
 import type { InterruptedRun } from './types.ts'
 
@@ -50,8 +49,7 @@ export async function readInterruptedRun(
     throw new ResultsError(
       `--resume got ${JSON.stringify(resumePath)}, which does not exist; expected the folder of a run`,
     )
-  if (pathStats.isDirectory())
-    return { folder: resumePath, checkpoint: await readRunFolder(resumePath, flags) }
+  if (pathStats.isDirectory()) return lockAndReadRunFolder(resumePath, flags)
   const checkpoint = await readCheckpointFile(resumePath)
   // A checkpoint from a run's folder holds only the length of metrics.jsonl, instead of the
   // metrics.
@@ -62,10 +60,24 @@ export async function readInterruptedRun(
   return { folder: null, checkpoint }
 }
 
+async function lockAndReadRunFolder(folder: string, flags: ResumeFlags): Promise<InterruptedRun> {
+  // Nobody writes to the folder of a finished run, which may be read-only.
+  const isFinished = (await readRunSummary(folder))?.status === 'finished'
+  const releaseLock = isFinished ? undefined : lockRunFolder(folder)
+  try {
+    return { folder, checkpoint: await readRunFolder(folder, flags), releaseLock }
+  } catch (error) {
+    releaseLock?.()
+    throw error
+  }
+}
+
 async function readRunFolder(folder: string, flags: ResumeFlags): Promise<OpenedCheckpoint> {
-  const summaryFile = path.join(folder, 'summary.json')
   const summary = await readRunSummary(folder)
+  const checkpoint = await readFolderCheckpoint(folder)
   const configFile = path.join(folder, 'config.json')
+  // The run writes a missing or damaged summary anew.
+  if (!summary && checkpoint) return checkpoint
   if (!summary)
     throw new ResultsError(
       (await stat(configFile).catch(() => null))
@@ -73,15 +85,6 @@ async function readRunFolder(folder: string, flags: ResumeFlags): Promise<Opened
         : `--resume got ${JSON.stringify(folder)}, which is no folder of a run: it has no summary.json`,
     )
   const { status } = summary
-  // Two processes must not write to the same folder. If the summary changes during this wait,
-  // another process is still training the run.
-  if (status === 'unfinished') {
-    const { mtimeMs } = await stat(summaryFile)
-    await setTimeout(Math.max(0, mtimeMs + 2 * SUMMARY_INTERVAL_MS - Date.now()))
-    if ((await stat(summaryFile)).mtimeMs !== mtimeMs)
-      throw new ResultsError(`the run in ${folder} still goes on, in another process`)
-  }
-  const checkpoint = await readFolderCheckpoint(folder)
   // A finished run can continue only if it has a checkpoint, and the flags ask for a longer run.
   if (status === 'finished' && !(checkpoint && applyRequestedLength(flags, checkpoint.config)))
     throw new ResultsError(await explainFinishedRun(folder, summary, flags, checkpoint !== null))

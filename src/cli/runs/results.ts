@@ -50,6 +50,7 @@ import {
 } from '../../engine/index.ts'
 import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
+import { tryLockFolder } from '../system/folder-lock.ts'
 import { forgetChecksums } from '../system/output-checksums.ts'
 import { quoteShellWord, terminalCommand } from '../system/paths.ts'
 import { openRangeReader } from '../system/read-files.ts'
@@ -94,6 +95,22 @@ export async function makeResultsFolder(root: string): Promise<void> {
 }
 
 /**
+ * Makes this process the only writer of a run's folder, and returns the function that ends this.
+ * @throws ResultsError
+ */
+export function lockRunFolder(folder: string): () => void {
+  try {
+    const releaseLock = tryLockFolder(folder)
+    if (releaseLock) return releaseLock
+  } catch (error) {
+    throw new ResultsError(`no results can be written to ${folder} (${getErrorMessage(error)})`)
+  }
+  throw new ResultsError(
+    `the run in ${folder} still goes on in another process, which may be suspended. End that one first`,
+  )
+}
+
+/**
  * How often the summary is written and the metrics are flushed to disk: a power failure loses no
  * more than this.
  */
@@ -118,6 +135,7 @@ class ResultsFolder {
   readonly path: string
   private readonly metricsDescriptor: number
   private readonly summaryTimer: NodeJS.Timeout
+  private readonly releaseLock?: () => void
   /** Whether the folder has a checkpoint, so that the run can continue after an interruption. */
   hasCheckpoint: boolean
   private summaryWrites: Promise<void> = Promise.resolve()
@@ -156,6 +174,8 @@ class ResultsFolder {
     const checkpointMetricsBytes = resumedRun?.checkpoint.metrics
     this.hasCheckpoint = Boolean(existingFolder)
     try {
+      // A resumed run brings the lock of its folder, and a sweep has one for all its runs.
+      if (!existingFolder && 'root' in destination) this.releaseLock = lockRunFolder(this.path)
       removeTemporaryFiles(this.path)
       if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
       else this.createFiles(resumedRun)
@@ -293,6 +313,7 @@ class ResultsFolder {
   close(): void {
     clearInterval(this.summaryTimer)
     closeSync(this.metricsDescriptor)
+    this.releaseLock?.()
   }
 
   private append(event: MetricEvent): void {
@@ -408,10 +429,11 @@ function createUniqueFolder(basePath: string): string {
   }
 }
 
-/** Reads the summary in a run's folder; null if there is none. */
+/** Reads the summary in a run's folder; null if it is missing or damaged. */
 export async function readRunSummary(folder: string): Promise<RunSummary | null> {
-  const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
-  return text === null ? null : JSON.parse(text)
+  return readFile(path.join(folder, 'summary.json'), 'utf8')
+    .then(JSON.parse)
+    .catch(() => null)
 }
 
 /**
@@ -499,9 +521,7 @@ export async function recordRun<Result extends RecordedRun>(
   },
   train: (recorder: RunRecorder) => Promise<Result>,
 ): Promise<Result['summary']> {
-  const earlierSummary = resumedRun?.folder
-    ? await readRunSummary(resumedRun.folder).catch(() => null)
-    : null
+  const earlierSummary = resumedRun?.folder ? await readRunSummary(resumedRun.folder) : null
   if (resumedRun && 'root' in destination) await keepEditedMetrics(resumedRun)
   const weightsByFileName = new Map<string, Float32Array>()
   const writeFailure = new AbortController()
@@ -581,6 +601,7 @@ export async function recordRun<Result extends RecordedRun>(
     throw error
   } finally {
     resultsFolder?.close()
+    resumedRun?.releaseLock?.()
   }
 }
 

@@ -62,7 +62,15 @@ it('replaces the unchanged files of the interrupted run, and leaves no copies', 
   expect([...(await readFile(at('dashboard.png')))]).toEqual([2])
 })
 
+it('refuses a second --resume until the first has ended', async () => {
+  const first = await readInterruptedRun(folder)
+  await expect(readInterruptedRun(folder)).rejects.toThrow('still goes on in another process')
+  await train('stopped', 2, first)
+  await resume()
+})
+
 it.each([
+  ['summary.json', 'summary-1.json', 'oops'],
   ['model.safetensors', 'model-1.safetensors', 'fine-tuned'],
   ['dashboard.png', 'dashboard-1.png', 'annotated'],
   ['summary.json', 'summary-1.json', '\n'],

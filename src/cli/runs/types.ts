@@ -18,6 +18,8 @@ export interface InterruptedRun {
   checkpoint: OpenedCheckpoint
   /** Whether the run continues beyond its original length, in a new folder. */
   isLonger?: boolean
+  /** Lets other processes write to its folder again. */
+  releaseLock?(): void
 }
 
 export interface RunSettings {

@@ -20,7 +20,7 @@ import { logIgnored, sum } from '../../../../engine/index.ts'
 import { listSweepMethods } from '../../figures/methods.ts'
 import { buildSweepNotebook } from '../../figures/notebook.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
-import type { CurvePoint, SweepSummary } from '../../sweep/sweep-summary.ts'
+import { type CurvePoint, readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { buildSweepTable, toRunResults } from '../../sweep/table.ts'
 import { countRuns, listNeededRuns, type NeededRun, type RunRecord } from '../../sweep/tuning.ts'
 import { formatRunsCsv, formatTableCsv } from '../../table/csv.ts'
@@ -63,6 +63,17 @@ const REQUEUE_INTERVAL_MS = 60_000
 
 export const getRunsFolder = (folder: string) => path.join(folder, 'runs')
 
+/**
+ * Returns null if the summary is missing, or is no JSON. The sweep then rebuilds it from its runs,
+ * and `writeSweepFile` keeps the damaged one under another name.
+ */
+export async function readFolderSummary(folder: string): Promise<SweepSummary | null> {
+  const content = await readFile(path.join(folder, 'summary.json'), 'utf8')
+    .then(JSON.parse)
+    .catch(() => null)
+  return content && readSweepSummary(JSON.stringify(content))
+}
+
 /** Brings a file of a sweep's folder up to date. If somebody has edited it, a copy is kept. */
 export const writeSweepFile = (folder: string, name: string, text: string) =>
   writeOutput(path.join(folder, name), text, { origin: 'sweep' })
@@ -95,8 +106,7 @@ class Collector {
   async collect(): Promise<SweepSummary> {
     const { folder, queue, signal, onProgress } = this.options
     await mkdir(getRunsFolder(folder), { recursive: true })
-    const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => '{}')
-    for (const record of (JSON.parse(text) as Partial<SweepSummary>).runs ?? [])
+    for (const record of (await readFolderSummary(folder))?.runs ?? [])
       this.earlierRecords.set(record.key, record)
 
     let summary: SweepSummary

@@ -5,8 +5,6 @@
 
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import path from 'node:path'
-import { acquireLock } from '../../../../../setup/lock.mjs'
 import { withBackoff } from '../../../../cluster/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
@@ -35,10 +33,9 @@ export class QueueError extends Error {
 
 /**
  * Opens PostgreSQL as WebAssembly, with its files in a folder.
- * @throws QueueError if another process uses the folder, or if it cannot be written
+ * @throws QueueError if the folder cannot be written
  */
 export async function openEmbedded(folder: string): Promise<Database> {
-  const releaseLock = await lockFolder(folder)
   const { PGlite } = await import('@electric-sql/pglite')
   if (!existsSync(folder)) await copyEmptyDatabase(folder)
   // A damaged database is replaced. It only contains the queue, which is filled again; results are
@@ -48,7 +45,6 @@ export async function openEmbedded(folder: string): Promise<Database> {
     await forgetEmptyDatabase()
     return PGlite.create(folder).catch(async (cause: unknown) => {
       await rm(folder, { recursive: true, force: true })
-      releaseLock()
       // PGlite's errors of the file system have no message.
       throw new QueueError(
         `the queue cannot be created in ${folder}, most likely because the disk is full. It needs 40 MB: free some space there, or name another --out`,
@@ -70,24 +66,9 @@ export async function openEmbedded(folder: string): Promise<Database> {
       database.transaction((transaction) =>
         work(bindQuery(transaction as unknown as typeof database)),
       ),
-    async close() {
-      await database.close()
-      releaseLock()
-    },
+    close: () => database.close(),
   }
 }
-
-/** Refuses a folder whose sweep is at work. The lock of one that has vanished expires in a minute. */
-const lockFolder = (folder: string) =>
-  acquireLock(`${folder}.lock`, {
-    expiryTicks: 120,
-    onWait({ pid, host, isActive }) {
-      if (isActive)
-        throw new QueueError(
-          `${path.dirname(folder)} is in use by another sweep: process ${pid} on ${host}. One process at a time can work there; for more, on one machine or many, give --queue a PostgreSQL server`,
-        )
-    },
-  })
 
 /** The pauses between attempts to reach a server again. They add up to an hour. */
 const RECONNECT_PAUSES_MS = Array.from({ length: 120 }, (_, i) => Math.min(30_000, 1_000 * 2 ** i))
@@ -107,6 +88,8 @@ export async function openServer(url: string): Promise<Database> {
   })
   // These are errors of idle connections. The next query opens a new one.
   pool.on('error', logIgnored('sweep', 'an idle database connection'))
+  // The pool does not listen to a client that it has lent out. Its next query fails instead.
+  pool.on('connect', (client) => client.on('error', logIgnored('sweep', 'a database connection')))
   const toQuery =
     (client: Pick<typeof pool, 'query'>): Query =>
     async (text, values) => {
@@ -162,7 +145,7 @@ function isConnectionLost(error: unknown): boolean {
   // from a server that shuts down or starts.
   return (
     /^(08|57P|ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)/.test(code) ||
-    /^Connection terminated/.test(message)
+    /^Connection terminated|is not queryable$/.test(message)
   )
 }
 

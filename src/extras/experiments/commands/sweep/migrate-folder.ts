@@ -30,9 +30,9 @@ import { planSweep } from '../../sweep/plan.ts'
 import type { PlannedRun, SweepPlan, TuningCandidate } from '../../sweep/plan-types.ts'
 import { computeRunKey } from '../../sweep/run-key.ts'
 import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
-import { readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
+import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { listPossibleRuns, type RunRecord } from '../../sweep/tuning.ts'
-import { getRunsFolder, writeSweepFile } from './collect.ts'
+import { getRunsFolder, readFolderSummary, writeSweepFile } from './collect.ts'
 import type { SweepQueue } from './queue.ts'
 import { attachUserData } from './user-data.ts'
 
@@ -105,11 +105,6 @@ export async function migrateQueue(queue: SweepQueue, plan: SweepPlan): Promise<
     const plannedRun = plannedRuns.get(computeRunKey(config))
     if (plannedRun) await queue.replaceJob(key, plannedRun)
   }
-}
-
-export async function readFolderSummary(folder: string): Promise<SweepSummary | null> {
-  const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
-  return text === null ? null : readSweepSummary(text)
 }
 
 /**

@@ -98,9 +98,3 @@ it('takes over the jobs in the tables of release 0.5.0, in their order and state
   expect((await queue.takeNextJob())?.key).toBe('a'.repeat(32))
   expect(await queue.takeNextJob()).toBeNull()
 })
-
-it('refuses a folder that another sweep uses', async () => {
-  await expect(openEmbedded(path.join(folder, 'queue'))).rejects.toThrow(
-    `is in use by another sweep: process ${process.pid} on `,
-  )
-})

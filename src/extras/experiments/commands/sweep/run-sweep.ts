@@ -10,7 +10,8 @@ import {
   createNumberParser,
   createPositiveIntegerParser,
 } from '../../../../cli/flags/flag-values.ts'
-import { makeResultsFolder } from '../../../../cli/runs/results.ts'
+import { makeResultsFolder, ResultsError } from '../../../../cli/runs/results.ts'
+import { tryLockFolder } from '../../../../cli/system/folder-lock.ts'
 import { forgetChecksums } from '../../../../cli/system/output-checksums.ts'
 import { quoteShellWord, terminalCommand } from '../../../../cli/system/paths.ts'
 import { listPlanKeys } from '../../sweep/plan.ts'
@@ -19,9 +20,9 @@ import type { SweepFile } from '../../sweep/sweep-file.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { listPossibleRuns } from '../../sweep/tuning.ts'
 import { ArtifactTransfer } from './artifact-transfer.ts'
-import { collectSweep, getRunsFolder } from './collect.ts'
+import { collectSweep, getRunsFolder, readFolderSummary } from './collect.ts'
 import { openEmbedded, openServer } from './database.ts'
-import { migrateFolder, migrateQueue, readFolderSummary } from './migrate-folder.ts'
+import { migrateFolder, migrateQueue } from './migrate-folder.ts'
 import { SweepProgress } from './progress.ts'
 import { SweepQueue } from './queue.ts'
 import { computeQueuedRuns } from './work.ts'
@@ -86,6 +87,17 @@ async function keepTablesOfOtherSettings(folder: string, plan: SweepPlan): Promi
  * @throws ResultsError, QueueError
  */
 export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> {
+  const { folder } = options
+  await makeResultsFolder(getRunsFolder(folder))
+  const releaseLock = tryLockFolder(folder)
+  if (!releaseLock)
+    throw new ResultsError(
+      `${folder} is in use by another sweep, which may be suspended. End that one, or name another --out. If it has a --queue, \`${terminalCommand} sweep work\` can help it`,
+    )
+  return runInLockedFolder(options).finally(releaseLock)
+}
+
+async function runInLockedFolder(options: RunSweepOptions): Promise<SweepSummary> {
   const {
     plan,
     sweep,
@@ -98,7 +110,6 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     resumeCommand,
     signal: interruptSignal,
   } = options
-  await makeResultsFolder(getRunsFolder(folder))
   const failureController = new AbortController()
   const signal = AbortSignal.any([interruptSignal, failureController.signal])
   const progress = new SweepProgress()

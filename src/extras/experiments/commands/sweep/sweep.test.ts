@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
@@ -12,6 +12,7 @@ import { simulate } from '../../../../cluster/index.ts'
 import { chooseBackend, openBackend } from '../../../../engine/index.ts'
 import { planSweep } from '../../sweep/plan.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { openServer } from './database.ts'
 import { findPostgres, startPostgres } from './postgres.fixture.ts'
 import { readSweepFile } from './read.ts'
 
@@ -87,14 +88,22 @@ async function expectSameResults(): Promise<SweepSummary> {
   return summary
 }
 
-it('resumes after kill -9, with the same results as without an interruption', async () => {
+it('has its folder alone, and resumes after kill -9 and damage to its summary, with the same results', async () => {
   const args = [file, '--out', path.join(folder, 'out'), '--threads', '1']
   const first = lab(...args)
   await says(first, /seed 1: .* % after/)
+  if (process.platform !== 'win32') {
+    first.kill('SIGSTOP')
+    // The refusal comes before the queue is opened, so it needs no server.
+    const withQueue = [...args, '--queue', `postgres://lab@${folder}/none`]
+    await says(lab(...withQueue), /is in use by another sweep.*sweep work/)
+  }
   first.kill('SIGKILL')
   await once(first, 'close')
+  await appendFile(path.join(folder, 'out/summary.json'), 'oops')
   const second = lab(...args)
   await says(second, /results in/)
+  expect(await readFile(path.join(folder, 'out/summary-1.json'), 'utf8')).toMatch(/oops$/)
   const [{ config }] = (await expectSameResults()).table
   expect(config).toMatchObject({ trainImages: 100, seed: 1 })
   expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject(
@@ -280,6 +289,26 @@ it.skipIf(!postgres)(
       )
       expect(shared).toEqual(alone)
     } finally {
+      await stop()
+    }
+  },
+)
+
+it.skipIf(!postgres)(
+  'repeats a transaction whose connection breaks between two statements',
+  async () => {
+    const { url, stop } = await startPostgres(postgres as string)
+    const database = await openServer(url)
+    let attempts = 0
+    try {
+      const rows = await database.transaction(async (query) => {
+        const [{ pid }] = await query('select pg_backend_pid() as pid')
+        if (++attempts === 1) await database.query('select pg_terminate_backend($1, 10000)', [pid])
+        return query('select 1 as one')
+      })
+      expect([rows, attempts]).toEqual([[{ one: 1 }], 2])
+    } finally {
+      await database.close()
       await stop()
     }
   },
