@@ -325,7 +325,7 @@ describe('results on disk', () => {
     await expect(readInterruptedRun(stopped)).rejects.toThrow(
       /saved-run.npz is damaged, or was cut off/,
     )
-    await rm(path.join(stopped, 'summary.json'))
+    for (const name of ['summary.json', 'saved-run.npz']) await rm(path.join(stopped, name))
     await expect(readInterruptedRun(stopped)).rejects.toThrow(/To begin anew, give --config .*json/)
   })
 
