@@ -196,8 +196,8 @@ it('begins again, and asks for a new roster, in a tab that has lost the room so 
     dispatch({ type: 'planChanged', status, isBusy: false })
   const ready = () => {
     dispatch({ type: 'ready', run: status.run, browser: '', backend, ...facts })
-    expect(dispatch({ type: 'check', isLinked: false })).toBe('linking')
-    expect(dispatch({ type: 'check', isLinked: true })).toBe('ready')
+    expect(dispatch({ type: 'check', isLinked: false, hasBrokenLink: false })).toBe('linking')
+    expect(dispatch({ type: 'check', isLinked: true, hasBrokenLink: false })).toBe('ready')
   }
   expect(follow({ ...status, phase: 'preparing' })).toBe('preparing')
   ready()

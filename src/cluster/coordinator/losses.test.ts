@@ -165,6 +165,19 @@ describe('a new view of the same workers', () => {
     })
   })
 
+  it('is made once for one death, however long the channels of the new graph take', async () => {
+    // In a smaller room, all workers are partners anyway.
+    const pages = await world.slowRoom(24, 1)
+    const started = pages[0].coordinator.start({ ...config, topology: 'kautz' })
+    await world.settle(30_000)
+    await started
+    await world.allReady(pages)
+    await world.settle(5_000)
+    await world.leave(pages[3])
+    await world.settle(30_000)
+    expect(pages[0].state).toMatchObject({ phase: 'running', roster: { number: 2 } })
+  })
+
   it('is made when a connection between two was lost and is back: what was under way is lost', async () => {
     const [, b, c, d] = await world.running(4)
     world.rooms.network.sever(c.id, d.id)

@@ -86,7 +86,12 @@ export class OwnWorker {
   check(): void {
     if (this.state.name === 'idle') return
     if (!this.state.report.finished && !this.passesGuard()) return
-    this.dispatch({ type: 'check', isLinked: this.reachesPartners() })
+    const partners = this.listOwnPartners(this.status ?? this.state.status)
+    this.dispatch({
+      type: 'check',
+      isLinked: this.room.isConnectedTo(partners),
+      hasBrokenLink: this.room.hasBrokenLinkTo(partners),
+    })
   }
 
   dispatch(event: WorkerMachineEvent): void {
@@ -162,15 +167,10 @@ export class OwnWorker {
     return [...new Set([...currentPartners, ...futurePartners])]
   }
 
-  /**
-   * Whether the channels to all partners are open. For a worker that is still joining, these are
-   * its future partners.
-   */
-  private reachesPartners(): boolean {
-    const { status, room } = this
-    if (!status) return false
-    const isMember = status.roster.members.includes(room.selfId)
-    const roster = isMember ? status.roster : predictRoster(status)
-    return room.isConnectedTo(listPartners(status.config, roster, room.selfId))
+  /** For a worker that is still joining, these are its future partners. */
+  private listOwnPartners(status: RunStatus): readonly PeerId[] {
+    const { selfId } = this.room
+    const roster = status.roster.members.includes(selfId) ? status.roster : predictRoster(status)
+    return listPartners(status.config, roster, selfId)
   }
 }

@@ -52,8 +52,11 @@ export type WorkerMachineEvent =
   | ThreadEvent
   /** `isBusy`: the training thread runs a simulation, and cannot take part. */
   | { type: 'planChanged'; status: RunStatus | null; isBusy: boolean }
-  /** Comes regularly. `isLinked`: the channels to all partners of this worker are open. */
-  | { type: 'check'; isLinked: boolean }
+  /**
+   * Comes regularly. `isLinked`: the channels to all partners of this worker are open.
+   * `hasBrokenLink`: one that was open is not.
+   */
+  | { type: 'check'; isLinked: boolean; hasBrokenLink: boolean }
   | { type: 'threadReplaced' }
   | { type: 'leave' }
   /** The run breaks the terms of this tab's data. */
@@ -331,7 +334,7 @@ function requestNewRoster(state: StateInRun, message: string): StateInRun {
 
 function checkLinks(
   state: StateInRun,
-  { isLinked }: { isLinked: boolean },
+  { isLinked, hasBrokenLink }: Extract<WorkerMachineEvent, { type: 'check' }>,
   context: Context,
 ): StateInRun {
   if (state.name === 'preparing') return state
@@ -349,7 +352,7 @@ function checkLinks(
       ? requestNewRoster(readyState, restartReason)
       : readyState
   }
-  if (!isLinked) return { ...state, hasLostLink: isMember(state.status, context) }
+  if (hasBrokenLink) return { ...state, hasLostLink: isMember(state.status, context) }
   if (!state.hasLostLink) return state
   // The frames (messages between workers) that were on their way are gone, so the current round
   // could never end.

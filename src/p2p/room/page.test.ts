@@ -40,9 +40,9 @@ describe('messages', () => {
     ])
     a.setPartners([b.selfId])
     b.setPartners([a.selfId])
-    await advanceTime(1_000)
+    // Their channel is not open yet.
     a.sendData(b.selfId, 'frame', new ArrayBuffer(100_000))
-    await advanceTime(100)
+    await advanceTime(1_100)
     expect(frames).toEqual([[a.selfId, 100_000]])
     for (const room of [a, b])
       for (const { counts, measured } of await room.measureLinks())

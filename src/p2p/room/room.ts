@@ -40,6 +40,7 @@ import { Membership } from './membership.ts'
 import type { FindActiveRun } from './merging.ts'
 import { encodeMessage } from './messages.ts'
 import { type Channel, NamedChannels, type RelayCheck, type Schema } from './named-channels.ts'
+import { PartnerLinks } from './partner-links.ts'
 import { TabRecaller } from './recall.ts'
 import { deriveRoomKey } from './room-key.ts'
 import { buildRoomState, type RoomState } from './room-state.ts'
@@ -109,6 +110,7 @@ export class Room {
    */
   private readonly rendezvousId: PeerId
   private readonly dialer: Dialer
+  private readonly partnerLinks: PartnerLinks
   private signalingState: RoomState['signaling'] = 'connecting'
   private readonly errors = new Map<string, string>()
   private tickedAtMs = Number.NEGATIVE_INFINITY
@@ -151,6 +153,7 @@ export class Room {
       onSignalingState: (state) => this.onSignalingState(state),
       onChannelOpen: (session) => {
         this.dialer.onChannelOpen(session)
+        this.partnerLinks.onChannelOpen(session.peer)
         this.publishState()
       },
       onChannelLost: (session, reason) => {
@@ -181,6 +184,7 @@ export class Room {
       onTabLost: (id, reason) => this.listeners.loss.forEach((listener) => listener(id, reason)),
       onMessage: (from, body) => this.listeners.message.forEach((listener) => listener(from, body)),
     })
+    this.partnerLinks = new PartnerLinks(this.links)
     this.dialer = new Dialer(id, this.links, this.membership, this.errors)
     signal?.addEventListener('abort', () => this.leave(), { once: true })
     if (signal?.aborted) this.leave()
@@ -280,6 +284,7 @@ export class Room {
 
   /** Opens links (WebRTC channels) to these tabs and keeps them open. */
   setPartners(partners: readonly PeerId[]): void {
+    this.partnerLinks.setPartners(partners)
     if (this.dialer.setPartners(partners)) this.state = null
     this.dialer.dialNeededPeers()
   }
@@ -289,11 +294,17 @@ export class Room {
     return peers.every((peer) => peer === this.selfId || this.links.has(peer))
   }
 
+  /** Returns whether the link to one of these partners was open and is not, so that frames are lost. */
+  hasBrokenLinkTo(partners: readonly PeerId[]): boolean {
+    return partners.some((peer) => this.partnerLinks.isBroken(peer))
+  }
+
   /** Sends a binary message and takes ownership of its buffer. A peer that is gone is no error. */
   sendData(to: PeerId, kind: DataKind, message: ArrayBuffer): void {
+    if (kind === 'frame') return this.partnerLinks.sendFrame(to, message)
     // A tab accepts only transfers that the plan authorizes, so pending changes of the plan must
     // arrive first. Training frames are sent long after the plan that authorizes them.
-    if (kind !== 'frame') this.membership.host?.sendChanges()
+    this.membership.host?.sendChanges()
     this.links.get(to)?.sendData(kind, message)
   }
 
