@@ -34,17 +34,25 @@ export async function measureImageStatistics(
   const channels = images.some((data) => hasColor({ width: side, height: side, data }))
     ? [0, 1, 2]
     : [0]
-  const moments = channels.map((channel) => {
-    // Sums of whole numbers are exact, so the order of the images does not matter.
-    let [total, sumOfSquares] = [0, 0]
-    for (const image of images)
-      for (let i = channel; i < image.length; i += 3) {
-        total += image[i]
-        sumOfSquares += image[i] * image[i]
-      }
-    const count = images.length * side * side
-    const mean = total / count
-    const std = Math.sqrt(Math.max(0, sumOfSquares / count - mean * mean))
+  return formatStatistics(channels.map((channel) => measureChannel(images, channel)))
+}
+
+/** Returns the mean and the mean square of a channel's bytes. */
+function measureChannel(images: readonly Uint8Array[], channel: number): number[] {
+  // Sums of whole numbers are exact, so the order of the images does not matter.
+  let [count, total, sumOfSquares] = [0, 0, 0]
+  for (const image of images)
+    for (let i = channel; i < image.length; i += 3) {
+      count++
+      total += image[i]
+      sumOfSquares += image[i] * image[i]
+    }
+  return [total / count, sumOfSquares / count]
+}
+
+function formatStatistics(momentsByChannel: readonly number[][]): string {
+  const moments = momentsByChannel.map(([mean, meanSquare]) => {
+    const std = Math.sqrt(Math.max(0, meanSquare - mean * mean))
     return { mean: mean / 255, std: Math.max(MIN_STD, std / 255) }
   })
   const round = (value: number) => Number(value.toFixed(4))
@@ -57,4 +65,29 @@ export function describeImageStatistics(config: RunConfig): string {
   const { imageShape, mean, std } = resolveInputFormat(config)
   const formatValues = (values: number[]) => values.map((value) => value.toFixed(4)).join(', ')
   return `Images are read as ${imageShape.join(' x ')}. Their mean is ${formatValues(mean)}, and their std ${formatValues(std)}.`
+}
+
+/** The owners in a room measure their images in this shape, whatever size the run has. */
+export const POOLED_SHAPE: ImageShape = [32, 32, 3]
+/** Moments are fixed-point integers, so that secure aggregation can add them. */
+const MOMENT_SCALE = 2 ** 16
+
+/**
+ * Returns an owner's part of a room's statistics: its weight, and for each channel the weighted mean
+ * and mean square.
+ * @param images in `POOLED_SHAPE`
+ * @param weight the rounded number of its images, which is public
+ */
+export function computeMomentSums(images: readonly Uint8Array[], weight: number): bigint[] {
+  const moments = [0, 1, 2].flatMap((channel) => measureChannel(images, channel))
+  return [1, ...moments].map((moment) =>
+    images.length > 0 ? BigInt(Math.round(MOMENT_SCALE * weight * moment)) : 0n,
+  )
+}
+
+/** Returns the setting `imageStatistics` from the sums of all owners. */
+export function poolImageStatistics([weight, ...sums]: readonly bigint[]): string {
+  if (weight <= 0n) return 'cifar10'
+  const moments = sums.map((total) => Number(total) / Number(weight))
+  return formatStatistics([0, 2, 4].map((i) => moments.slice(i, i + 2)))
 }
