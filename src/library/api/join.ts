@@ -271,7 +271,10 @@ class ProgramInRoom implements tabswarm.Room {
       const protectedChoices = addProtection(choices, proposeForRoom(this.tab, kind), (values) =>
         tryResolveConfig(values, { ...options, data: facts }),
       )
-      return configureUserDataRun(facts, protectedChoices, options)
+      const run = await configureUserDataRun(facts, protectedChoices, options)
+      if (run.config.imageStatistics !== 'auto') return run
+      const imageStatistics = (await getTableSums(this.tab).measureImages()) ?? 'cifar10'
+      return { ...run, config: { ...run.config, imageStatistics } }
     }
     await chooseColumns(coordinator, data.choice)
     const columnsJson = JSON.stringify(columnChoiceSchema.parse(data.choice))

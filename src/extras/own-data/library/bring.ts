@@ -11,6 +11,8 @@ import {
   type TableLayout,
   toComparableName,
 } from '../../../engine/index.ts'
+import { toModelImage } from '../pipeline/scale.ts'
+import { POOLED_SHAPE, sampleForStatistics } from '../pipeline/statistics.ts'
 import { listImageIds, listPassageIds } from '../room/example-ids.ts'
 import { toPublicImageCounts } from '../room/owners.ts'
 import { getTableSums } from '../room/table-sums.ts'
@@ -40,6 +42,9 @@ export async function announceOwnData(tab: Tab, data: OwnData, terms: ChosenTerm
   }
   coordinator.terms.setData('pictures', () =>
     listImageIds(data.images.map((image) => Uint8Array.from(image.data))),
+  )
+  getTableSums(tab).setImages(() =>
+    sampleForStatistics(data.images).map((image) => toModelImage(image, POOLED_SHAPE)),
   )
   let countedClassesJson = '[]'
   const publishImageCounts = () => {

@@ -11,29 +11,33 @@ import {
   canSplitAnew,
   type Examples,
   findContentSplit,
+  findDifferentialPrivacy,
   findParentOnSameData,
   findUserData,
   getDataNouns,
   getModality,
+  type ImageShape,
+  parseChoices,
   parseRunConfig,
   type RunConfig,
   sum,
+  tryResolveConfig,
   type UserData,
 } from '../../../engine/index.ts'
 import { getStoredImageShape } from '../images/own-images.ts'
 import { EXAMPLE_USE } from '../pipeline/given-split.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
 import { chooseHeldOutPositions, createUnknownSplitError } from '../pipeline/split.ts'
-import { measureImageStatistics, sampleForStatistics } from '../pipeline/statistics.ts'
+import { measureImageStatistics } from '../pipeline/statistics.ts'
+import { getTableSums } from '../room/table-sums.ts'
 import { buildFriendShards } from './images/friends.ts'
 import { noteRunSplit } from './images/learned-images.ts'
 import {
   buildOwnImageExamples,
-  givenTestImages,
   isStandardImageSize,
   listLabeledImages,
   ownerByImage,
-  reshapeStoredImage,
+  sampleTrainingImages,
 } from './images/own-images.ts'
 import { teachTexts } from './images/texts.ts'
 import { buildOwnRowExamples } from './tables/own-table.ts'
@@ -119,30 +123,36 @@ function listImageOwners({ classNames }: RunConfig): Uint32Array | undefined {
     : undefined
 }
 
+function warnOfRescaling({ classNames = [], imageSize = 32 }: LaunchRequest['config']): void {
+  if (isStandardImageSize(imageSize)) return
+  const rescaledCount = listLabeledImages(classNames).filter(
+    ({ bytes }) => getStoredImageShape(bytes)[0] !== imageSize,
+  ).length
+  if (rescaledCount > 0) addToLog('warning', teachTexts.scaledTwice(rescaledCount, imageSize))
+}
+
 /**
- * Resolves `imageStatistics: 'auto'`. Only a simulation measures this tab's images, because the
- * settings of a real run are sent to every tab.
+ * Resolves `imageStatistics: 'auto'`. A simulation measures this tab's images, and a room those of
+ * all its tabs.
+ * @param config the launch's settings with their protection
  */
 async function resolveImageStatistics(
-  { classNames = [], imageSize = 32, imageStatistics }: LaunchRequest['config'],
-  isSimulated: boolean,
-) {
-  const images = listLabeledImages(classNames).map(({ bytes }) => bytes)
-  const rescaledCount = isStandardImageSize(imageSize)
-    ? 0
-    : images.filter((bytes) => getStoredImageShape(bytes)[0] !== imageSize).length
-  if (rescaledCount > 0) addToLog('warning', teachTexts.scaledTwice(rescaledCount, imageSize))
-  if (imageStatistics !== 'auto') return {}
-  if (!isSimulated) addToLog('info', teachTexts.notMeasured)
-  const sampleImages = isSimulated
-    ? sampleForStatistics(images.filter((bytes) => !givenTestImages.has(bytes)))
-    : []
-  return {
-    imageStatistics: await measureImageStatistics(
-      (shape) => sampleImages.map((bytes) => reshapeStoredImage(bytes, shape)),
-      imageSize,
-    ),
+  launch: LaunchRequest,
+  config: LaunchRequest['config'],
+  tab: Tab,
+): Promise<{ imageStatistics?: string }> {
+  if (launch.simulated) {
+    const { classNames = [], imageSize = 32, imageStatistics } = config
+    if (imageStatistics !== 'auto') return {}
+    const sample = (shape: ImageShape) => sampleTrainingImages(classNames, shape)
+    return { imageStatistics: await measureImageStatistics(sample, imageSize) }
   }
+  // The screen "Teach it together" names only some settings, and leaves this one to its default.
+  const { imageStatistics } = tryResolveConfig(parseChoices(launch.config)).config
+  if (imageStatistics !== 'auto' || findDifferentialPrivacy(parseRunConfig(config))) return {}
+  const measured = await getTableSums(tab).measureImages()
+  if (!measured) addToLog('info', teachTexts.notMeasured)
+  return { imageStatistics: measured ?? 'cifar10' }
 }
 
 /**
@@ -162,8 +172,10 @@ export async function prepareOwnDataLaunch(
       ...config,
       table: JSON.stringify(await agreeOnLayout(tab, parseRunConfig(config), isSimulated)),
     }
-  if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
-    config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }
+  if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards) {
+    warnOfRescaling(config)
+    config = { ...config, ...(await resolveImageStatistics(launch, config, tab)) }
+  }
   if (!isSimulated) return { ...launch, config }
   const fullConfig = parseRunConfig(config)
   if (earlierClassCounts) checkSameExampleCount(fullConfig, sum(earlierClassCounts.flat()))

@@ -44,6 +44,7 @@ const aboutSchema = z.object({
       about: z.string().max(64),
       rho: z.number().min(1e-9).optional(),
       onlyAsks: z.boolean().optional(),
+      images: z.boolean().optional(),
       validation: z.object({ table: z.string().max(60_000), seed: z.int() }).optional(),
     })
     .nullable(),

@@ -32,6 +32,8 @@ export interface SumsRequest {
   rho?: number
   /** set if the requester expects an owner to decline; the tabs then only say whether they do */
   onlyAsks?: boolean
+  /** asks for the moments of the tabs' images, which have no noise, instead of a layout */
+  images?: boolean
   /** asks for cross-validation results instead of a layout; `table` is the layout as JSON */
   validation?: { table: string; seed: number }
 }

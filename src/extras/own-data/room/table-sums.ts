@@ -5,6 +5,7 @@
  * categories and the sums from which the scales follow, with noise if the run has differential
  * privacy. The tabs add the sums up by secure aggregation, so that nobody learns those of a single
  * table. A second request adds up their cross-validation results, which choose the model.
+ * Before a run on images, a request adds up the moments of their pixels in the same way.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -30,6 +31,7 @@ import {
   isPrivacySwitch,
   LabError,
   logIgnored,
+  MIN_EXAMPLES,
   MIN_SECURE_AGGREGATION_WORKERS,
   modalities,
   parseChoices,
@@ -39,6 +41,7 @@ import {
 } from '../../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 import { configureUserDataRun } from '../pipeline/prepare.ts'
+import { computeMomentSums, poolImageStatistics } from '../pipeline/statistics.ts'
 import type { ColumnChoice } from '../tables/column-choice.ts'
 import {
   guessLabelColumn,
@@ -50,7 +53,7 @@ import type { AgreedLayout } from '../tables/noisy/layout.ts'
 import { getTableSchema } from '../tables/schema.ts'
 import { createNameLookup, type Table } from '../tables/table.ts'
 import { listRowIds } from './example-ids.ts'
-import { proposeForRoom } from './owners.ts'
+import { countExamples, proposeForRoom } from './owners.ts'
 import { answerRequest, type SumsRequest } from './table-answers.ts'
 import { MAX_JSON_CHARACTERS, TableRound, TOO_LONG_MESSAGE } from './table-round.ts'
 
@@ -79,6 +82,7 @@ export interface RoomTables {
 
 export class TableSums {
   private table: Table | null = null
+  private sampleImages: () => Uint8Array[] = () => []
   private round: { id: string; channel: TableRound; result: Promise<unknown> } | null = null
   /** The last request that this tab has compared with its terms. */
   private reviewedRequestId = ''
@@ -114,6 +118,47 @@ export class TableSums {
     if (isTooLong) throw new RunRefused(TOO_LONG_MESSAGE)
   }
 
+  /** @param sample returns some of the images on which this tab would train, in `POOLED_SHAPE` */
+  setImages(sample: () => Uint8Array[]): void {
+    this.sampleImages = sample
+  }
+
+  /**
+   * Resolves with the setting `imageStatistics` for the images of all tabs. It is null if an owner's
+   * terms rule out the measurement, or a tab does not answer.
+   */
+  async measureImages(): Promise<string | null> {
+    const { about, owners } = this.deriveRequest(this.room.selfId, { images: true })
+    const request = { about, images: true }
+    const canAsk = !this.hasRun && !this.requester && this.canRequest(this.room.selfId)
+    if (!canAsk || owners.length === 0 || this.countObjectors(request) > 0) return null
+    try {
+      return poolImageStatistics(await this.request<bigint[]>(request))
+    } catch (error) {
+      if (error instanceof RunRefused) return null
+      throw error
+    } finally {
+      this.coordinator.updateAbout({ asksSums: null })
+    }
+  }
+
+  private listImageOwners() {
+    const { tabs, assignment } = this.coordinator.getState()
+    return listTrainingTabs(this.room.getState().tabs, assignment).filter(({ id }) => {
+      const about = tabs.get(id)
+      const wouldTrain = about && !about.busy && !declinesRun(about, 'own')
+      return wouldTrain && countExamples(about, 'pictures') >= MIN_EXAMPLES
+    })
+  }
+
+  private canAllMask(owners: readonly { id: PeerId }[]): boolean {
+    const { tabs } = this.coordinator.getState()
+    return (
+      owners.length >= MIN_SECURE_AGGREGATION_WORKERS &&
+      owners.every(({ id }) => tabs.get(id)?.device?.canMask)
+    )
+  }
+
   get tables(): RoomTables {
     const { tabs: presenceByTab, assignment, columns } = this.coordinator.getState()
     const tableTabs = listTrainingTabs(this.room.getState().tabs, assignment).flatMap(
@@ -137,10 +182,7 @@ export class TableSums {
     const choice = hasChosenLabel ? columns : guessedChoice
     const match = choice && matchTables(tableTabs, choice)
     const members = match?.members.map((position) => tableTabs[position]) ?? []
-    const canMask =
-      members.length >= MIN_SECURE_AGGREGATION_WORKERS &&
-      members.every(({ id }) => presenceByTab.get(id)?.device?.canMask)
-    return { tabs: tableTabs, choice, match, canMask }
+    return { tabs: tableTabs, choice, match, canMask: this.canAllMask(members) }
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
@@ -224,7 +266,7 @@ export class TableSums {
         const unsubscribe = this.coordinator.subscribe(() => {
           const refusals = this.listRefusals(id)
           if (refusals.length >= Math.max(1, objectorCount)) refuse(refusals.join(' '))
-          else if (this.deriveRequest(this.room.selfId).about !== request.about)
+          else if (this.deriveRequest(this.room.selfId, request).about !== request.about)
             refuse('A tab, a table or a column has changed meanwhile. Try again.')
           else if (this.hasRun) refuse('Another tab has started a run.')
           else if (this.round?.id === id)
@@ -248,13 +290,13 @@ export class TableSums {
   }
 
   /** Counts the owners who will decline a request, going by the terms that they have published. */
-  private countObjectors(request: Pick<SumsRequest, 'rho'>): number {
+  private countObjectors(request: Pick<SumsRequest, 'rho' | 'images'>): number {
     const { tabs } = this.coordinator.getState()
-    const derivedRequest = this.deriveRequest(this.room.selfId)
+    const derivedRequest = this.deriveRequest(this.room.selfId, request)
     const release = this.describeRelease(request, derivedRequest)
     return derivedRequest.owners.filter(({ id }) => {
       const about = id === this.room.selfId ? this.coordinator.terms.getState() : tabs.get(id)
-      return about && findBreach(readTerms(about, 'table'), release)
+      return about && findBreach(readTerms(about, getDataKind(request)), release)
     }).length
   }
 
@@ -306,11 +348,14 @@ export class TableSums {
    * Returns the only request that a tab may make: the sums of all tables, in the columns that the
    * room has chosen. A requester without a table contributes zeros.
    */
-  private deriveRequest(requester: PeerId) {
-    const { tabs, choice, match, canMask } = this.tables
-    const owners = match?.members.map((position) => tabs[position]) ?? []
+  private deriveRequest(requester: PeerId, { images }: Pick<SumsRequest, 'images'> = {}) {
+    const { tabs, choice, match } = images ? { tabs: [], choice: null, match: null } : this.tables
+    const owners = images
+      ? this.listImageOwners()
+      : (match?.members.map((position) => tabs[position]) ?? [])
     const members = [...new Set([...owners.map(({ id }) => id), requester])]
     const { selection = null, problem = null } = match ?? {}
+    const canMask = this.canAllMask(owners)
     const requestHash = bytesToHex(
       sha256(new TextEncoder().encode(JSON.stringify([members, choice, selection, canMask]))),
     )
@@ -330,7 +375,7 @@ export class TableSums {
       if (!hasRun && !request) this.room.setPartners([])
     }
     if (requester && request && !this.round && request.id !== this.reviewedRequestId) {
-      const derivedRequest = this.deriveRequest(requester)
+      const derivedRequest = this.deriveRequest(requester, request)
       if (
         derivedRequest.about === request.about &&
         derivedRequest.members.includes(this.room.selfId)
@@ -340,7 +385,7 @@ export class TableSums {
     this.round?.channel.flush()
   }
 
-  /** This is the only place where this tab's table is used for a request. */
+  /** This is the only place where this tab's data is used for a request. */
   private beginRound(
     request: SumsRequest,
     derivedRequest: ReturnType<TableSums['deriveRequest']>,
@@ -350,14 +395,18 @@ export class TableSums {
     const { terms } = this.coordinator
     const isOwner = owners.some(({ id }) => id === room.selfId)
     const table = isOwner ? this.table : null
-    if (!choice || !selection || (isOwner && !table)) return
+    const hasColumns = choice && selection && (table || !isOwner)
+    if (!request.images && !hasColumns) return
+    const kind = getDataKind(request)
     this.reviewedRequestId = request.id
     const release = this.describeRelease(request, derivedRequest)
-    const isDeclined = isOwner && terms.admit('table', release, request.id) !== null
+    const isDeclined = isOwner && terms.admit(kind, release, request.id) !== null
     if (isDeclined || request.onlyAsks) return
-    if (isOwner) terms.spend('table', terms.findCost('table', release))
+    if (isOwner) terms.spend(kind, terms.findCost(kind, release))
     const channel = new TableRound(room, request.id, members, canMask)
-    const result = answerRequest(request, table, { channel, owners, choice, selection })
+    const result = hasColumns
+      ? answerRequest(request, table, { channel, owners, choice, selection })
+      : channel.addSums(this.sumImageMoments(isOwner))
     // Only the requester awaits the result, so on other tabs a failure would be unhandled.
     result.catch(logIgnored('data', 'adding up the tables’ statistics'))
     this.round = { id: request.id, channel, result }
@@ -365,6 +414,13 @@ export class TableSums {
       for (const frame of frames) channel.receive(from, frame)
     this.earlyFrames.clear()
     room.setPartners(channel.partners)
+  }
+
+  private sumImageMoments(isOwner: boolean): bigint[] {
+    const about = this.coordinator.getState().tabs.get(this.room.selfId)
+    return isOwner && about
+      ? computeMomentSums(this.sampleImages(), countExamples(about, 'pictures'))
+      : computeMomentSums([], 0)
   }
 
   private receive(from: PeerId, frame: ArrayBuffer): void {
@@ -385,6 +441,8 @@ export class TableSums {
     return `The tabs have not agreed on their columns within ${SUMS_TIMEOUT_MS / 1000} seconds${names.length > 0 ? `; this one waited for ${names.join(', ')}` : ''}. Try again.`
   }
 }
+
+const getDataKind = ({ images }: Pick<SumsRequest, 'images'>) => (images ? 'pictures' : 'table')
 
 /** Returns the privacy cost of a run's layout; undefined if it is measured without noise. */
 const chooseRho = (config: Pick<RunConfig, 'privacy'>, targetEpsilon?: number) =>

@@ -21,6 +21,7 @@ import {
 } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
 import { type Pixels, toModelImage } from '../../pipeline/scale.ts'
+import { sampleForStatistics } from '../../pipeline/statistics.ts'
 import { hidesClasses, type ImageCounts, type TaughtClass } from '../../room/taught-classes.ts'
 import { type ScaledImage, type ScalingOptions, scaleForStore } from './decode-images.ts'
 import { collectEmbeddings, highResolutionByImage } from './embeddings.ts'
@@ -162,6 +163,12 @@ export function listLabeledImages(
     .getState()
     .pictures.map(({ key, bytes }) => ({ bytes, label: labels.get(key) ?? -1 }))
     .filter(({ label }) => label >= 0)
+}
+
+/** Returns the images on which the statistics of this tab's training images are measured. */
+export function sampleTrainingImages(classNames: readonly string[], shape: ImageShape) {
+  const images = listLabeledImages(classNames).filter(({ bytes }) => !givenTestImages.has(bytes))
+  return sampleForStatistics(images).map(({ bytes }) => reshapeStoredImage(bytes, shape))
 }
 
 /** Returns the examples from which this tab's worker learns in a run. */

@@ -20,16 +20,23 @@ import {
 import { runInThread } from '../../../../app/api/threads.ts'
 import { countTrainedExamples, type Tab } from '../../../../cluster/index.ts'
 import { logIgnored, parseRunConfig, type RunConfig } from '../../../../engine/index.ts'
+import { POOLED_SHAPE } from '../../pipeline/statistics.ts'
 import { listImageIds } from '../../room/example-ids.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { toPublicImageCounts } from '../../room/owners.ts'
+import { getTableSums } from '../../room/table-sums.ts'
 import type { TaughtClass } from '../../room/taught-classes.ts'
 import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { getBackboneStatus, startBackgroundEmbedding } from './background-embedding.ts'
 import { shareCountsOnDevice } from './device-counts.ts'
 import { useBackbone } from './embeddings.ts'
 import { listSimulatedFriends } from './friends.ts'
-import { buildOwnImageExamples, countImagesByClass, useOwnImages } from './own-images.ts'
+import {
+  buildOwnImageExamples,
+  countImagesByClass,
+  sampleTrainingImages,
+  useOwnImages,
+} from './own-images.ts'
 import { persistImages } from './stored-images.ts'
 import { forgetOpenedModel, useTaughtModels } from './taught-models.ts'
 import { buildScratchSettings } from './teaching-settings.ts'
@@ -71,6 +78,12 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     const listIds = () => listImageIds(pictures.map(({ bytes }) => bytes))
     coordinator.terms.setData('pictures', pictures.length > 0 ? listIds : null)
   })
+  getTableSums(tab).setImages(() =>
+    sampleTrainingImages(
+      useLab.getState().room.classes.map(({ name }) => name),
+      POOLED_SHAPE,
+    ),
+  )
   await persistImages(tab)
   const tellOwnTabs = shareCountsOnDevice(tab.room.selfId)
   const announceCounts = throttle(ANNOUNCE_INTERVAL_MS, () => {

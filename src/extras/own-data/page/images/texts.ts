@@ -86,7 +86,7 @@ export const teachTexts = {
     `This page has kept ${formatPictureCount(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
   /** logged when the pixel statistics for normalization cannot be measured on the user's images */
   notMeasured:
-    'Real tabs tell each other nothing about their images, so these are normalized with the statistics of CIFAR-10.',
+    'The tabs could not pool the mean and standard deviation of their images, so those of CIFAR-10 are used.',
   unpacking: 'Opening the files',
   reading: (progress: number, total: number) =>
     `Reading file ${progress.toLocaleString('en-US')} of ${total.toLocaleString('en-US')}…`,
