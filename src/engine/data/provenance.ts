@@ -37,6 +37,7 @@ const provenanceSchema = z
     /** A fingerprint of the user's own data, if all of it was in one place. */
     fingerprint: shortTextSchema,
     split: splitSchema,
+    heldOutImages: countSchema,
     /**
      * The seed by which the content of each example has decided its side, and the form in which it
      * was hashed. Absent with a given test set, and up to release 0.6.0.
@@ -44,7 +45,6 @@ const provenanceSchema = z
     contentSplit: z.object({ seed: countSchema, form: shortTextSchema }),
     /** What has read the image files, unless a browser has. Decoders differ in their pixels. */
     decoder: shortTextSchema,
-    heldOutImages: countSchema,
     /** The privacy cost so far, as in `PrivacyBudget`. Absent if the last run was not private. */
     privacy: z.object({
       rho: z.number().min(0),
