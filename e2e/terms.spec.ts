@@ -119,7 +119,11 @@ test('three people’s images are masked with one click, and gossip needs their 
         .getByLabel(`Picture files of ${name}`)
         .setInputFiles(Array.from({ length: 9 }, (_, seed) => sheet(name, 100 * i + seed)))
   }
-  await expect(ada.getByRole('row', { name: /^all/ })).toContainText(/27\s*27/)
+  // Another device learns a rounded total, and no class counts.
+  await expect(ada.getByRole('row', { name: /^Tab 1/ })).toContainText(/9\s*9/)
+  for (const name of [/^Tab 2/, /^Tab 3/])
+    await expect(ada.getByRole('row', { name })).toContainText(/\?\s*\?/)
+  await ada.screenshot({ path: test.info().outputPath('counts.png') })
   await press(ada, 'Train together')
   await tabs[0].waitForPhase('finished')
   const { config } = (await tabs[0].summary()) ?? {}
@@ -140,10 +144,8 @@ test('three people’s images are masked with one click, and gossip needs their 
   await tabs[0].showsNextRun(() => tabs[0].start(gossip))
   await tabs[0].waitForPhase('finished')
 
-  // With DP, a tab no longer says how many images its classes have.
   await dpBox(ben).check()
-  await expect(ada.getByRole('row', { name: /^Tab 2/ })).toContainText(/\?\s*\?/)
-  await tabs[0].showsNextRun(() => press(ada, /^Train (again|together)/))
+  await tabs[1].showsNextRun(() => press(ben, /^Train (again|together)/))
   await tabs[0].waitForPhase('finished')
   expect((await tabs[0].summary())?.epsilon).toBeLessThanOrEqual(4)
   await tabs[0].showsNextRun(() => press(ada, /^Train (again|together)/))
@@ -153,4 +155,6 @@ test('three people’s images are masked with one click, and gossip needs their 
   await expect(bar(ada)).toBeEmpty()
   await tabs[0].showsNextRun(() => press(ada, /^Train (again|together)/))
   await tabs[0].waitForPhase('finished')
+  await ben.reload()
+  await expect(ben.getByText(/have spent [56]\.?\d? so far/)).toBeVisible()
 })

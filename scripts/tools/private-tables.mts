@@ -1,7 +1,6 @@
 // Measures what differential privacy costs on the example tables, with three owners each, and
 // prints the rows of docs/results/private-tables.csv: npx tsx scripts/tools/private-tables.mts
-// With the arguments FILE:LABEL, it measures those tables instead. The file's rows with exact
-// statistics come from this script in release 0.5.0.
+// With the arguments FILE:LABEL, it measures those tables instead.
 import { readFile } from 'node:fs/promises'
 import { simulate, toTrainedModel } from '../../src/cluster/index.ts'
 import { chooseBackend, LabError, openBackend, sum } from '../../src/engine/index.ts'

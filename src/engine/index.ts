@@ -515,7 +515,7 @@ export {
   FIXED_BATCH_RHO_FACTOR,
   findNoiseMultiplier,
 } from './protection/accountant.ts'
-export { hasDpOnOwnData, hidesClassCounts, usesPublicSize } from './protection/own-data.ts'
+export { hasDpOnOwnData, hidesClassCounts } from './protection/own-data.ts'
 export { findDpSgd } from './protection/privacy.ts'
 export { roundDownCount } from './protection/public-size.ts'
 export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'

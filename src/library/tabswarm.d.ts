@@ -39,7 +39,7 @@ export function join(
       secureAggregation?: boolean
       /** Default: whether `maxEpsilon` is given */
       differentialPrivacy?: boolean
-      /** for all runs with other devices together, from 0.1 to 100. Default: 4 */
+      /** for all runs on this data with other devices, also before a restart, from 0.1 to 100. Default: 4 */
       maxEpsilon?: number
     }
     name?: string

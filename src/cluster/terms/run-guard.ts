@@ -7,11 +7,11 @@ import { z } from 'zod'
 import {
   findDpSgd,
   findUserData,
+  hasFormerSplit,
   hasSecureAggregation,
   type MetricEvent,
   parseTableLayout,
   type RunConfig,
-  usesPublicSize,
 } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { DataIdentity, OwnTerms } from './own-terms.ts'
@@ -41,8 +41,8 @@ interface GuardedRun {
   batchesPerPass: number | null
   isTraining: boolean
   /**
-   * Set if another device has sent the worker's order of batches or the fingerprint of its examples.
-   * It could put one example into every batch, or test a guess about the data.
+   * Set if another device has sent the worker's position in its batches or the fingerprint of its
+   * examples. It could make the worker repeat batches, or test a guess about the data.
    */
   hasForeignState?: boolean
 }
@@ -164,7 +164,8 @@ export class RunGuard {
     hasForeignState,
   }: GuardedRun): number {
     const { noiseMultiplier } = findDpSgd(config) ?? {}
-    if (!noiseMultiplier || !usesPublicSize(config) || hasForeignState)
+    // In the split of an earlier release, one example decided which others were trained on.
+    if (!noiseMultiplier || hasFormerSplit(config) || hasForeignState)
       return Number.POSITIVE_INFINITY
     // With DP, a worker sends nothing while it prepares.
     if (batchesPerPass === null) return 0

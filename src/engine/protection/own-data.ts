@@ -16,11 +16,3 @@ export const hasDpOnOwnData = (config: DataProtection): boolean =>
 /** Whether a worker keeps to itself how many of its examples each class has. */
 export const hidesClassCounts = (config: DataProtection): boolean =>
   config.privacy.id !== 'none' && getDataTraits(config).isPrivate
-
-/**
- * Whether the test split ignores labels and duplicates, and training uses only a rounded number of
- * examples (public-size.ts). A run that an earlier release has begun keeps its split, or it would
- * be tested on what it has learned.
- */
-export const usesPublicSize = (config: DataProtection & { earlierTrainer?: unknown }): boolean =>
-  hasDpOnOwnData(config) && config.earlierTrainer !== true

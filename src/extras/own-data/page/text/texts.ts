@@ -68,7 +68,7 @@ function formatAsPages(passages: number): string {
 /** A passage is a training sequence of fixed length. */
 export const ownTextTexts = {
   title: 'Your own texts',
-  help: 'The room’s model learns to write like all of these texts. The tabs only tell each other how many passages they have. A passage is a few lines long.',
+  help: 'The room’s model learns to write like all of these texts. The tabs only tell each other roughly how many passages they have. A passage is a few lines long.',
   private:
     'Your texts never leave this tab. The model may repeat pieces of them, so bring nothing secret.',
   /** A list that others may see names the files, but quotes nothing that was typed. */
