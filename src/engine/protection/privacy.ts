@@ -94,7 +94,7 @@ export const getPrivacyUnit = (config: { clients: number; dataset: string }): st
   config.clients > 0 ? 'client' : getModality(config).nouns.example
 
 /** Whether shards may differ in size. */
-export const mayShardsDifferInSize = (config: ShardSizeSettings): boolean =>
+const mayShardsDifferInSize = (config: ShardSizeSettings): boolean =>
   findUserData(config) !== undefined || hasUnevenShards(config)
 
 /**

@@ -39,6 +39,7 @@ test('reconstructs an image from its gradient, but not from a noisy one', async 
   await computeNoisyGradient(runner, at, batch, gradient, {
     clip: 10,
     deviation: 10,
+    expectedSize: 1,
     random: randomStream(1, 'noise'),
   })
   expect(await similarity()).toBeLessThan(0.2)
