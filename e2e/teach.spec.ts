@@ -259,15 +259,15 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   await expect(blue).toHaveCount(10)
   await copy.close()
 
-  // The dashboard takes a model, a folder of pictures, and a network for them.
+  // The dashboard takes a model and a folder of pictures, and this screen a network for them.
   await press(page, 'Lab')
   await dropPath(page, file)
   await expect(page.getByText('Training will continue from papers.safetensors.')).toBeVisible()
   await press(page, 'Lab')
-  await dropPath(page, path.resolve('src/extras/models/import/cases/mixed.good.onnx'))
-  await expect(page.getByRole('textbox', { name: 'ONNX file' })).toHaveValue('mixed.good.onnx')
+  await press(page, 'Reset')
   await dropPath(page, folder)
   await expect(page.getByText('Left out 20 pictures that you had added before.')).toBeVisible()
+  await dropPath(page, path.resolve('src/extras/models/import/cases/mixed.good.onnx'))
   await expect(page.getByText('Training will continue from mixed.good.onnx.')).toBeVisible()
   await tab.showsNextRun(() => press(page, /^Train/))
   await tab.waitForPhase('finished')

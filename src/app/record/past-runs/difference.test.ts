@@ -179,7 +179,12 @@ describe('settings that hold JSON', () => {
       deviation: 1,
       hasGaps: false,
     })
-    const layout = { version: 2, rows: 600, label: toColumn(label), columns: [toColumn('area')] }
+    const layout = {
+      version: 2,
+      rows: Math.round(600 * mean),
+      label: toColumn(label),
+      columns: [toColumn('area')],
+    }
     return parseRunConfig({ dataset: 'own-table', table: JSON.stringify(layout) })
   }
   const toImportedRun = (file: string) => {
@@ -200,7 +205,7 @@ describe('settings that hold JSON', () => {
 
   it('name a table by what is predicted', () => {
     const runs = [toTableRun('rent', 1), toTableRun('price', 1)]
-    expect(nameByDifferences(runs)[0]).toBe('Table “rent” from 1 column of 600 rows')
+    expect(nameByDifferences(runs)[0]).toBe('Table “rent” from 1 column')
   })
 
   it('name an imported network by its file', () => {

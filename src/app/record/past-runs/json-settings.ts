@@ -8,7 +8,6 @@ import {
   readLayerGraph,
   readStrippedGraph,
 } from '../../../engine/index.ts'
-import { formatCount } from '../../base/format.ts'
 import { getShortOptionLabel } from '../../base/texts/labels.ts'
 
 /** Returns the short name of such a value, or undefined for any other. */
@@ -26,8 +25,8 @@ export const formatModelName = (config: Pick<RunConfig, 'model' | 'layers'>): st
 function nameTable(layoutJson: string): string {
   const layout = parseTableLayout(layoutJson)
   if (!layout) return 'unknown'
-  const { label, columns, rows } = layout
-  return `“${label.name}” from ${columns.length} ${columns.length === 1 ? 'column' : 'columns'} of ${formatCount(rows)} rows`
+  const { label, columns } = layout
+  return `“${label.name}” from ${columns.length} ${columns.length === 1 ? 'column' : 'columns'}`
 }
 
 function nameLayerGraph(graphJson: string): string {

@@ -1,3 +1,4 @@
+import { Stack } from '@mantine/core'
 import { isActive, type ShownRun, type ShownTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
@@ -17,14 +18,14 @@ export function RunFacts({
   const isUnderWay: boolean = isActive(run)
   const title = isUnderWay || run.phase === 'replay' ? 'This run' : 'Last run'
   return (
-    <section className={className} aria-label={title}>
+    <Stack component="section" gap={4} className={className} aria-label={title}>
       <h3>{title}</h3>
       {describeRun(run.config, listOwners(run, tabs)).map((sentence) => (
         <p key={sentence} className="dim">
           {sentence}
         </p>
       ))}
-    </section>
+    </Stack>
   )
 }
 

@@ -14,6 +14,7 @@ import {
   findDifferentialPrivacy,
   findPartnerKind,
   findUserData,
+  getTask,
   hasSecureAggregation,
   type RunConfig,
 } from '../../../../engine/index.ts'
@@ -26,12 +27,17 @@ export function describeRun(config: RunConfig, owners: readonly RunOwner[]): str
   const { algorithm, steps, workers } = config
   const sendsVectors = workers > 1 && findPartnerKind(config) !== 'nobody'
   return [
-    `${formatModelName(config)}, ${getAlgorithmTitle(algorithm)}, ${formatStepCount(config, steps)}.`,
+    `${nameModel(config)}, ${getAlgorithmTitle(algorithm)}, ${formatStepCount(config, steps)}.`,
     ...(sendsVectors ? [describeSecureAggregation(config, owners)] : []),
     describeDifferentialPrivacy(config, owners),
     ...describeAttackAndDefense(config),
   ]
 }
+
+const nameModel = (config: RunConfig) =>
+  config.model === 'logistic' && getTask(config) === 'regression'
+    ? 'Linear regression'
+    : formatModelName(config)
 
 function describeSecureAggregation(config: RunConfig, owners: readonly RunOwner[]): string {
   if (!hasSecureAggregation(config))
