@@ -191,6 +191,7 @@ export {
   findBreach,
   type Release,
   roundUpEpsilon,
+  type Terms,
 } from './terms/terms.ts'
 export {
   countCpuThreads,

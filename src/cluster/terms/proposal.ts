@@ -18,7 +18,13 @@ import {
 } from '../../engine/index.ts'
 import type { About } from '../coordinator/plan.ts'
 import { UNKNOWN_DEVICE } from './devices.ts'
-import { type DataKind, defaultTerms, isBudgetCharged, type Terms } from './terms.ts'
+import {
+  allowsUnmasked,
+  type DataKind,
+  defaultTerms,
+  isBudgetCharged,
+  type Terms,
+} from './terms.ts'
 
 export interface Proposal {
   /** Whether an owner asks for secure aggregation, and it can work. */
@@ -44,23 +50,25 @@ export const canHideDevices = (tabs: readonly Pick<About, 'device'>[]): boolean 
   countDevices(tabs) >= MIN_SECURE_AGGREGATION_WORKERS &&
   tabs.every(({ device }) => device?.canMask)
 
-/** Whether any of these tabs' owners still asks for secure aggregation. */
+/** Whether any of these tabs' owners has not agreed to go without masks with these devices. */
 export const asksForSecureAggregation = (
   tabs: readonly Pick<About, 'terms'>[],
   kind: DataKind,
-): boolean => tabs.some((tab) => readTerms(tab, kind).secureAggregation)
+  devicesInRoom: readonly string[],
+): boolean => tabs.some((tab) => !allowsUnmasked(readTerms(tab, kind), devicesInRoom))
 
 export function findStrictestTerms(
   kind: DataKind,
   abouts: readonly About[],
-  hasOtherDevices: boolean,
+  devicesInRoom: readonly string[],
 ): Proposal {
   const epsilons = abouts
     .map((about) => readTerms(about, kind))
     .filter(({ differentialPrivacy }) => differentialPrivacy)
-    .map((terms) => findAffordableEpsilon(terms, hasOtherDevices))
+    .map((terms) => findAffordableEpsilon(terms, devicesInRoom.length > 1))
   return {
-    secureAggregation: asksForSecureAggregation(abouts, kind) && canHideDevices(abouts),
+    secureAggregation:
+      asksForSecureAggregation(abouts, kind, devicesInRoom) && canHideDevices(abouts),
     targetEpsilon: epsilons.length > 0 ? Math.min(...epsilons) : undefined,
   }
 }

@@ -224,7 +224,11 @@ describe('the proposal', () => {
   async function propose(pages, choices) {
     await world.settle()
     const owners = [...pages[0].coordinator.getState().tabs.values()]
-    const proposal = findStrictestTerms('pictures', owners, true)
+    const proposal = findStrictestTerms(
+      'pictures',
+      owners,
+      pages[0].coordinator.terms.listDevicesInRoom(),
+    )
     return tryResolveConfig(addProtection(choices, proposal, tryResolveConfig)).config
   }
 
@@ -232,6 +236,14 @@ describe('the proposal', () => {
     const pages = await enterAll(['ada', 'ben', 'cy'])
     expect(await propose(pages, images)).toMatchObject({ ...masked, algorithm: { id: 'pr-sgd-m' } })
     expect(await propose(pages, { dataset: 'own-texts', workers: 3 })).toMatchObject(masked)
+  })
+
+  test('owners who have all agreed to go without masks get none, until another device comes', async () => {
+    const pages = await enterAll(['ada', 'ben', 'cy'])
+    for (const { coordinator } of pages) coordinator.terms.agree('pictures')
+    expect((await propose(pages, images)).privacy.id).toBe('none')
+    await enter('dee')
+    expect(await propose(pages, images)).toMatchObject(masked)
   })
 
   test('chosen gossip stays, for the owners to decline', async () => {

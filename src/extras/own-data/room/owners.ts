@@ -42,7 +42,7 @@ export function proposeForRoom(
     const about = self ? { ...published, ...coordinator.terms.getState() } : published
     return countExamples(about, kind) >= MIN_EXAMPLES ? [about] : []
   })
-  return findStrictestTerms(kind, owners, coordinator.terms.hasOtherDevicesInRoom)
+  return findStrictestTerms(kind, owners, coordinator.terms.listDevicesInRoom())
 }
 
 /** A simulation sends nothing, but its model may be passed on, so it gets the DP of the terms. */

@@ -1,6 +1,7 @@
 import { Stack } from '@mantine/core'
 import { isActive, type ShownRun, type ShownTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
+import { listDevices } from '../../../../cluster/index.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
 import { describeRun } from './describe-run.ts'
 
@@ -15,12 +16,13 @@ export function RunFacts({
   const run = useLab((state) => state.run)
   const tabs = useLab(({ room }) => room.tabs)
   if (run?.config.dataset !== dataset || run.phase === 'failed') return null
+  const devices = listDevices(tabs.filter(({ device }) => device))
   const isUnderWay: boolean = isActive(run)
   const title = isUnderWay || run.phase === 'replay' ? 'This run' : 'Last run'
   return (
     <Stack component="section" gap={4} className={className} aria-label={title}>
       <h3>{title}</h3>
-      {describeRun(run.config, listOwners(run, tabs)).map((sentence) => (
+      {describeRun(run.config, listOwners(run, tabs), devices).map((sentence) => (
         <p key={sentence} className="dim">
           {sentence}
         </p>

@@ -32,7 +32,8 @@ import { createTableSource } from '../../pipeline/table-source.ts'
 import { generateFlats } from '../../tables/tables.fixture.ts'
 import { describeRun } from './describe-run.ts'
 
-const WORKERS = 3
+const DEVICES = ['ada', 'ben', 'cy']
+const WORKERS = DEVICES.length
 const backend = await openBackend(await chooseBackend('simd'))
 // The tables differ in size, so that means are weighted.
 const tables = [60, 90, 150].map((rows, i) => generateFlats(`Town ${i}`, rows, i))
@@ -64,15 +65,27 @@ const anyChoices = fc.record(
   },
   { requiredKeys: ['model', 'attack'] },
 )
-const anyTerms = fc.record({ secureAggregation: fc.boolean(), differentialPrivacy: fc.boolean() })
-const anyOwners = fc.array(anyTerms, { minLength: WORKERS, maxLength: WORKERS }).map((termsByTab) =>
-  termsByTab.map((terms, i) => ({
-    name: `Tab ${i}`,
-    self: false,
-    device: { id: `device ${i}`, proof: '', canMask: true },
-    terms: { table: { ...defaultTerms, ...terms } },
-  })),
-)
+const anyTickedBoxes = fc.record({
+  secureAggregation: fc.boolean(),
+  differentialPrivacy: fc.boolean(),
+})
+const anyOwners = fc
+  .array(anyTickedBoxes, { minLength: WORKERS, maxLength: WORKERS })
+  .map((termsByTab) =>
+    termsByTab.map((boxes, i) => ({
+      boxes,
+      name: `Tab ${i}`,
+      self: false,
+      device: { id: DEVICES[i], proof: '', canMask: true },
+      terms: {
+        table: {
+          ...defaultTerms,
+          differentialPrivacy: boxes.differentialPrivacy,
+          agreedDevices: boxes.secureAggregation ? [] : DEVICES,
+        },
+      },
+    })),
+  )
 
 const dropSignOfZero = (value: number) => value + 0
 
@@ -137,11 +150,11 @@ it('each label of a run agrees with the frames that leave its workers', {
   const seenLabels = new Set<string>()
   const property = fc.asyncProperty(anyChoices, anyOwners, async (userChoices, owners) => {
     const resolve = (choices: SettingValues) => tryResolveConfig(choices, { frontEnd: 'form' })
-    const proposal = findStrictestTerms('table', owners as unknown as About[], true)
+    const proposal = findStrictestTerms('table', owners as unknown as About[], DEVICES)
     const choices = addProtection({ ...commonChoices, ...userChoices }, proposal, resolve)
     const { config, issues } = resolve(choices)
     fc.pre(issues.length === 0)
-    const labels = describeRun(config, owners)
+    const labels = describeRun(config, owners, DEVICES)
     const findLabel = (start: string) => labels.find((label) => label.startsWith(start))
     const maskLabel = findLabel('Secure aggregation')
     const noiseLabel = findLabel('Differential privacy')
@@ -154,7 +167,7 @@ it('each label of a run agrees with the frames that leave its workers', {
       ['secureAggregation', maskLabel],
       ['differentialPrivacy', noiseLabel],
     ] as const) {
-      const requirers = owners.filter(({ terms }) => terms.table[term]).map(({ name }) => name)
+      const requirers = owners.filter(({ boxes }) => boxes[term]).map(({ name }) => name)
       if (term in userChoices) expect(Boolean(label)).toBe(userChoices[term])
       else if (label) expect(requirers).not.toEqual([])
       if (label) expect(label.match(/Tab \d/g) ?? []).toEqual(requirers)

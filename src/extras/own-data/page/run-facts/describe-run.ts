@@ -9,7 +9,7 @@ import {
   formatSettingValue,
   getAlgorithmTitle,
 } from '../../../../app/api/records.ts'
-import { countDevices, readTerms } from '../../../../cluster/index.ts'
+import { allowsUnmasked, countDevices, readTerms, type Terms } from '../../../../cluster/index.ts'
 import {
   findDifferentialPrivacy,
   findPartnerKind,
@@ -22,13 +22,20 @@ import { formatTabs } from '../images/texts.ts'
 
 export type RunOwner = Pick<ShownTab, 'name' | 'self' | 'terms' | 'device'>
 
-/** @param owners the tabs whose data the run trains on */
-export function describeRun(config: RunConfig, owners: readonly RunOwner[]): string[] {
+/**
+ * @param owners the tabs whose data the run trains on
+ * @param devices the ids of all devices in the room
+ */
+export function describeRun(
+  config: RunConfig,
+  owners: readonly RunOwner[],
+  devices: readonly string[],
+): string[] {
   const { algorithm, steps, workers } = config
   const sendsVectors = workers > 1 && findPartnerKind(config) !== 'nobody'
   return [
     `${nameModel(config)}, ${getAlgorithmTitle(algorithm)}, ${formatStepCount(config, steps)}.`,
-    ...(sendsVectors ? [describeSecureAggregation(config, owners)] : []),
+    ...(sendsVectors ? [describeSecureAggregation(config, owners, devices)] : []),
     describeDifferentialPrivacy(config, owners),
     ...describeAttackAndDefense(config),
   ]
@@ -39,28 +46,35 @@ const nameModel = (config: RunConfig) =>
     ? 'Linear regression'
     : formatModelName(config)
 
-function describeSecureAggregation(config: RunConfig, owners: readonly RunOwner[]): string {
+function describeSecureAggregation(
+  config: RunConfig,
+  owners: readonly RunOwner[],
+  devices: readonly string[],
+): string {
   if (!hasSecureAggregation(config))
     return 'No secure aggregation: workers see what the others send.'
   // The term protects from other devices only.
-  const clause = countDevices(owners) > 1 ? nameRequirers(config, owners, 'secureAggregation') : ''
+  const clause =
+    countDevices(owners) > 1
+      ? nameRequirers(config, owners, (terms) => !allowsUnmasked(terms, devices))
+      : ''
   return `Secure aggregation${clause}: workers see only sums.`
 }
 
 const describeDifferentialPrivacy = (config: RunConfig, owners: readonly RunOwner[]) =>
   findDifferentialPrivacy(config)
-    ? `Differential privacy${nameRequirers(config, owners, 'differentialPrivacy')}.`
+    ? `Differential privacy${nameRequirers(config, owners, (terms) => terms.differentialPrivacy)}.`
     : 'No differential privacy.'
 
-/** Returns the clause that names the owners who have this term, or nothing if there are none. */
+/** Returns the clause that names the owners who require a protection, if there are any. */
 function nameRequirers(
   config: RunConfig,
   owners: readonly RunOwner[],
-  term: 'secureAggregation' | 'differentialPrivacy',
+  requiresIt: (terms: Terms) => boolean,
 ): string {
   const kind = findUserData(config)?.presenceField
   const names = owners
-    .filter((owner) => kind && readTerms(owner, kind)[term])
+    .filter((owner) => kind && requiresIt(readTerms(owner, kind)))
     .map(({ name, self }) => (self ? 'this tab' : isolateBidi(name)))
   return names.length > 0 ? `, which the terms of ${formatTabs(names)} require` : ''
 }

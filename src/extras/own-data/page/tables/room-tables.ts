@@ -163,7 +163,8 @@ export async function configureTables(
   const tableSums = getTableSums(tab)
   const { match, choice, isSimulated } = useNextTables.getState()
   // Tables get secure aggregation by default, unless all their owners have turned it off.
-  const isMaskingWanted = asksForSecureAggregation(listOwnerTerms(tab), 'table')
+  const devices = tab.coordinator.terms.listDevicesInRoom()
+  const isMaskingWanted = asksForSecureAggregation(listOwnerTerms(tab), 'table', devices)
   const settings = {
     ...(model && { model }),
     ...(!isMaskingWanted && { secureAggregation: false }),
