@@ -16,7 +16,10 @@ const ownImages = parseRunConfig({
 })
 
 /** Returns the run as worker 1 of three sees it. */
-function watch(id: 'secure-aggregation' | 'dp', createEvents: (rank: number) => MetricEvent[]) {
+function watch(
+  id: 'none' | 'secure-aggregation' | 'dp',
+  createEvents: (rank: number) => MetricEvent[],
+) {
   const config = parseRunConfig({ ...ownImages, privacy: { id } })
   const metrics = new MetricsStore()
   for (const event of [0, 1, 2].flatMap(createEvents)) {
@@ -51,4 +54,14 @@ it('with differential privacy, the accuracy says whose test examples it is about
   expect(sentence).toBe(
     'The averaged model has an accuracy of 60.0 % on 10 test images of worker 1 only.',
   )
+})
+
+it('a room reports its local models only by their personalized accuracy, unless that is masked', () => {
+  const createEvents = (rank: number) => [
+    evaluationEvent(rank, 2, { accuracy: Number.NaN, personalizedAccuracy: 0.5 + rank / 4 }),
+  ]
+  const { result } = watch('none', createEvents)
+  expect(result.accuracy.mean).toBeNaN()
+  expect(result.personalizedAccuracy).toEqual({ mean: 0.75, worst: 0.5 })
+  expect(watch('secure-aggregation', createEvents).result.personalizedAccuracy).toBeNull()
 })

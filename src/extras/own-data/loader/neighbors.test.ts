@@ -168,6 +168,8 @@ describe.each([
   it('is tested in its own tab', () => {
     const evaluation = runs[1].ownEvents.findLast((event) => event.type === 'evaluation')
     expect(evaluation).toMatchObject({
+      // A tab cannot test its local model on the examples of the others.
+      accuracy: Number.NaN,
       averagedTestedBy: 0,
       averagedAccuracy: expect.any(Number),
       averagedExamples: expect.any(Number),

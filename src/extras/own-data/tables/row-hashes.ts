@@ -20,9 +20,12 @@ const DIGITS_OF_CHOICE = 0.5
 const hashText = (text: string) => crc32(new TextEncoder().encode(text))
 const bits = new DataView(new ArrayBuffer(8))
 
+/** Other rows decide whether 999 is missing, so it always counts like a missing cell here. */
+const mayBeMissing = (value: number) => Number.isNaN(value) || isRunOfNines(value)
+
 function hashNumber(value: number): number {
-  // NaN has many bit patterns, and zero has two. Other rows decide whether 999 is missing.
-  if (Number.isNaN(value) || isRunOfNines(value)) return -1
+  // NaN has many bit patterns, and zero has two.
+  if (mayBeMissing(value)) return -1
   bits.setFloat64(0, value + 0)
   return mixBits(bits.getUint32(0)) ^ bits.getUint32(4)
 }
@@ -32,6 +35,7 @@ const hashCategory = (name: string) =>
   Number.isNaN(Number(name)) ? hashText(toNameKey(name)) : hashNumber(Number(name))
 
 function countDigits(value: number): number {
+  if (mayBeMissing(value)) return DIGITS_OF_CHOICE
   const digits = value
     ? Math.abs(value)
         .toExponential()
