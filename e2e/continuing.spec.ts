@@ -87,7 +87,7 @@ test('own test images stay test images, and changed data is refused', async () =
   const first = await trained(`${flags} --workers 2 --steps 60`, ...data)
   const accuracy = expect.closeTo(Number(first.accuracy?.averaged), 6)
   const next = await trained(
-    `${flags} --workers 3 --seed 1 --steps 1 --learning-rate 0.000001 --from`,
+    `${flags} --workers 5 --batch-size 8 --seed 1 --steps 1 --learning-rate 0.000001 --from`,
     first.model,
     ...data,
   )
