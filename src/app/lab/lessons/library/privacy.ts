@@ -70,7 +70,7 @@ export const privacyLesson: LessonInput = {
       ],
       panels: ['averaged', 'numbers'],
       watch: 'the accuracy, and ε.',
-      seen: 'With masks and noise, 84 to 86 % at an ε of 6.6, because behind masks the eight workers share the noise. Without masks, each has to add all of it, and the model only reaches 35 to 45 %. Four times the noise lowers ε to 1.4, but then the model learns next to nothing. Larger batches would help: the noise stays the same while the sum grows.',
+      seen: 'With masks and noise, 83 to 87 % at an ε of 6.6, because behind masks the eight workers share the noise. Without masks, each has to add all of it, and the model only reaches 35 to 45 %. Four times the noise lowers ε to 1.4, but then the model learns next to nothing. Larger batches would help: the noise stays the same while the sum grows.',
     },
   ],
   conclusion:

@@ -61,7 +61,7 @@ export const canaryLesson: LessonInput = {
       ],
       panels: ['testBits'],
       watch: 'what the model writes now, and how wrong it is, compared with the previous run.',
-      seen: 'After 800 steps, the model still babbles. It is wrong by about 3.5 bits a character, and finds many codes likelier than 4711.',
+      seen: 'After 800 steps, the model still babbles. It is wrong by 3.5 bits a character, and finds 403 codes likelier than 4711.',
       view: 'predictions',
       axis: 'steps',
     },
