@@ -17,7 +17,7 @@ export const tableTexts = {
   ...entryTexts.table,
   switchFromImages: 'I have a spreadsheet instead',
   private:
-    'Your rows never leave this tab. Others see the names of your columns, and without differential privacy also your categories and the sizes of your classes.',
+    'Your rows never leave this tab. Others see the names of your columns, and without differential privacy also your categories. Without any protection, they see the sizes of your classes too.',
   otherTabAddedTable: (name: string) =>
     `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
