@@ -328,7 +328,8 @@ it('trains, reports its results, continues from the model, predicts rows, and ru
     ) ?? []
   expect(Number(right)).toBeCloseTo(Number(reported), 0)
   expect(Number(right)).toBeGreaterThan(Number(guessed) + 20)
-  expect(first.stdout).toMatch(/relies most on: age \d+ %, diagnosis \d+ %/)
+  // Several columns matter about equally, so their order depends on the test rows.
+  expect(first.stdout).toMatch(/relies most on: .*diagnosis \d+ %/)
 
   const model = path.join(out, readdirSync(out)[0], 'model.safetensors')
   const further = lab(
