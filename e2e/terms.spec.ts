@@ -128,6 +128,7 @@ test('three people’s images are masked with one click, and gossip needs their 
   await tabs[0].waitForPhase('finished')
   const { config } = (await tabs[0].summary()) ?? {}
   expect(config).toMatchObject({ workers: 3, privacy: { id: 'secure-aggregation' } })
+  await expect(ada.getByRole('region', { name: 'Your pictures alone' })).toBeVisible()
 
   const gossip = {
     dataset: 'own',

@@ -8,7 +8,7 @@ import {
   chooseImageSize,
   isWorthFineTuning,
 } from './teaching-run.ts'
-import { buildFineTuningSettings } from './teaching-settings.ts'
+import { buildFineTuningSettings, toSoloConfig } from './teaching-settings.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 
@@ -91,5 +91,20 @@ it('builds the next run for the training mode, and keeps the layers and image si
     model: 'cnn',
     imageSize: 64,
     startFrom: 'scratch',
+  })
+})
+
+it('trains on this tab’s images alone without masks and attack, but with the same noise', () => {
+  const privacy = { id: 'secure-aggregation-and-dp', noiseMultiplier: 3 } as const
+  const config = parseRunConfig({
+    workers: 3,
+    algorithm: { id: 'fedavg' },
+    privacy,
+    attack: 'label-flip',
+  })
+  expect(parseRunConfig(toSoloConfig(config))).toMatchObject({
+    workers: 1,
+    attack: 'none',
+    privacy: { id: 'dp', noiseMultiplier: 3 },
   })
 })

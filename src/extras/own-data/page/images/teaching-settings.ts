@@ -95,3 +95,18 @@ export function buildImportedSettings(
   ).config
   return { ...buildScratchSettings(classNames, workerCount, imageCount, imageSize), ...network }
 }
+
+/**
+ * Returns the settings of the solo run. No other tab hears of it, and the room's next run cancels
+ * it. An epoch stays as long as it was for each worker in the room's run.
+ */
+export const toSoloConfig = (config: RunConfig): RunConfig => ({
+  ...config,
+  workers: 1,
+  // One worker has nobody to mask against, or to attack.
+  privacy: 'noiseMultiplier' in config.privacy ? { ...config.privacy, id: 'dp' } : { id: 'none' },
+  attack: 'none',
+  robustAggregation: 'none',
+  trainImages: Math.max(10, Math.floor(config.trainImages / config.workers)),
+  evaluateEvery: 0,
+})

@@ -19,7 +19,7 @@ import {
 } from '../../../../app/api/lab.ts'
 import { runInThread } from '../../../../app/api/threads.ts'
 import { countTrainedExamples, type Tab } from '../../../../cluster/index.ts'
-import { logIgnored, parseRunConfig, type RunConfig } from '../../../../engine/index.ts'
+import { logIgnored, parseRunConfig } from '../../../../engine/index.ts'
 import { POOLED_SHAPE } from '../../pipeline/statistics.ts'
 import { listImageIds } from '../../room/example-ids.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
@@ -39,7 +39,7 @@ import {
 } from './own-images.ts'
 import { persistImages } from './stored-images.ts'
 import { forgetOpenedModel, useTaughtModels } from './taught-models.ts'
-import { buildScratchSettings } from './teaching-settings.ts'
+import { buildScratchSettings, toSoloConfig } from './teaching-settings.ts'
 import { teachTexts } from './texts.ts'
 
 /** Images may arrive by the dozen, so announcing their counts is throttled. */
@@ -138,17 +138,6 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
   useLab.subscribe((state, { room }) => handleRoomChange(state, room.classes))
   handleRoomChange(useLab.getState(), [])
 }
-
-/**
- * Returns the settings of the solo run. No other tab hears of it, and the room's next run cancels
- * it. An epoch stays as long as it was for each worker in the room's run.
- */
-const toSoloConfig = (config: RunConfig): RunConfig => ({
-  ...config,
-  workers: 1,
-  trainImages: Math.max(10, Math.floor(config.trainImages / config.workers)),
-  evaluateEvery: 0,
-})
 
 function showSoloRun(soloRun: SimulationControls): void {
   soloRun.listen({
