@@ -187,7 +187,12 @@ export {
 } from './data/passages.ts'
 export { type PreparedDataset, preparedFileNames, prepareImages } from './data/prepare.ts'
 export { openPreparedDataset } from './data/prepared-dataset.ts'
-export { type Provenance, parseProvenance, pickSplitSettings } from './data/provenance.ts'
+export {
+  keepsGivenTestSet,
+  type Provenance,
+  parseProvenance,
+  pickSplitSettings,
+} from './data/provenance.ts'
 export { resizeBicubic } from './data/resize.ts'
 export { createRowFormat, dequantizeFeature, quantizeFeature } from './data/rows.ts'
 export { cifarFormats, selectCifarFiles } from './data/sets/cifar-formats.ts'

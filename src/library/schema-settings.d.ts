@@ -31,8 +31,8 @@ export interface SchemaSettings {
   sizeAlpha?: number
   /** A Dirichlet partition is drawn in groups of at most ten workers. balanced: the groups are about equally large. tens: all but the last have ten, as published, so that the last of 11 workers gets an IID shard */
   dirichletGroups?: 'balanced' | 'tens'
-  /** Which of your own examples are the test set. auto: those that the files give, or else about a fifth, chosen by their content and the seed. pooled: about a fifth of all, also if the files give a test set. ungrouped: the same, but a stored run that continues may have duplicates on both sides */
-  testSplit?: 'auto' | 'pooled' | 'ungrouped'
+  /** Which of your own examples are the test set. auto: those that the files give, or else about a fifth, chosen by their content and the seed. given: the same, and the page’s record that it had such files. pooled: about a fifth of all, also if the files give a test set. ungrouped: the same, but a stored run that continues may have duplicates on both sides */
+  testSplit?: 'auto' | 'given' | 'pooled' | 'ungrouped'
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
   featureSkew?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
   /** A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting */

@@ -81,7 +81,8 @@ export function toModelWithProvenance(
     provenance: {
       dataset,
       heldOutImages,
-      ...(findUserData(config) && { contentSplit: findContentSplit(config) }),
+      ...(findUserData(config) &&
+        config.testSplit !== 'given' && { contentSplit: findContentSplit(config) }),
       // A fingerprint would reveal an example to whoever knows the others.
       ...(!hasDpOnOwnData(config) && dataProvenance),
       privacy,

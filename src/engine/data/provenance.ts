@@ -12,7 +12,10 @@ const shortTextSchema = z.string().max(255)
 const countSchema = z.int().min(0)
 
 /** The values of the setting `testSplit`. */
-export const testSplitNames = ['auto', 'pooled', 'ungrouped'] as const
+export const testSplitNames = ['auto', 'given', 'pooled', 'ungrouped'] as const
+
+export const keepsGivenTestSet = (testSplit: unknown = 'auto'): boolean =>
+  testSplit === 'auto' || testSplit === 'given'
 
 /** The settings that decide which of the user's examples are test examples. */
 const splitSchema = z.object({

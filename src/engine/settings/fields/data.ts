@@ -144,7 +144,7 @@ export const dataSettings = {
   },
   testSplit: {
     schema: z.enum(testSplitNames).default('auto'),
-    help: 'Which of your own examples are the test set. auto: those that the files give, or else about a fifth, chosen by their content and the seed. pooled: about a fifth of all, also if the files give a test set. ungrouped: the same, but a stored run that continues may have duplicates on both sides',
+    help: 'Which of your own examples are the test set. auto: those that the files give, or else about a fifth, chosen by their content and the seed. given: the same, and the page’s record that it had such files. pooled: about a fifth of all, also if the files give a test set. ungrouped: the same, but a stored run that continues may have duplicates on both sides',
     label: 'Test split',
     offValue: 'auto',
     isHiddenAtDefault: true,

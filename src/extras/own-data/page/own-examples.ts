@@ -17,6 +17,7 @@ import {
   getDataNouns,
   getModality,
   type ImageShape,
+  keepsGivenTestSet,
   parseChoices,
   parseRunConfig,
   type RunConfig,
@@ -34,6 +35,7 @@ import { buildFriendShards } from './images/friends.ts'
 import { noteRunSplit } from './images/learned-images.ts'
 import {
   buildOwnImageExamples,
+  hasGivenTestImages,
   isStandardImageSize,
   listLabeledImages,
   ownerByImage,
@@ -175,6 +177,9 @@ export async function prepareOwnDataLaunch(
   if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards) {
     warnOfRescaling(config)
     config = { ...config, ...(await resolveImageStatistics(launch, config, tab)) }
+    // The model's file must not claim a split by content, and follows from the settings alone.
+    if (keepsGivenTestSet(config.testSplit))
+      config = { ...config, testSplit: hasGivenTestImages(config.classNames) ? 'given' : 'auto' }
   }
   if (!isSimulated) return { ...launch, config }
   const fullConfig = parseRunConfig(config)

@@ -15,6 +15,7 @@ import {
   getOwnIndices,
   hasFormerSplit,
   isText,
+  keepsGivenTestSet,
   LabError,
   MIN_EXAMPLES,
   type Provenance,
@@ -223,7 +224,7 @@ function arePartsShards({ parts, areShards }: ExamplePool, config: RunConfig): b
  * @param parentSplit the split of the parent model, if the run keeps its test examples
  */
 const keepsGivenSplit = (config: RunConfig, parentSplit: Provenance['split']) =>
-  config.testSplit === 'auto' && (parentSplit?.testSplit ?? 'auto') === 'auto'
+  keepsGivenTestSet(config.testSplit) && keepsGivenTestSet(parentSplit?.testSplit)
 
 /** Returns for each example the index of its part. */
 const listPartIndices = (parts: readonly Examples[]) =>

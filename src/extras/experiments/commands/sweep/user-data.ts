@@ -8,6 +8,7 @@ import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import {
   ConfigError,
   filterValues,
+  keepsGivenTestSet,
   migrateSettings,
   modalities,
   parseTableLayout,
@@ -123,7 +124,7 @@ async function hashExamples(source: UserDataSource, config: RunConfig): Promise<
   // `givenSplit` is the split into training and test examples that came with the data.
   const { parts, owners: ownerByExample, uses: givenSplit } = await source.load(config)
   const hash = createHash('sha256').update(ownerByExample ?? '')
-  if (givenSplit && config.testSplit === 'auto') hash.update(givenSplit)
+  if (givenSplit && keepsGivenTestSet(config.testSplit)) hash.update(givenSplit)
   for (const { images, labels, targets } of parts)
     hash
       .update(images)

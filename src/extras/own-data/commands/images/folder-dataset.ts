@@ -17,6 +17,7 @@ import {
   didYouMean,
   getModality,
   joinNames,
+  keepsGivenTestSet,
   LabError,
   MAX_WORKERS,
   MIN_EXAMPLES,
@@ -130,7 +131,7 @@ export async function openFolderDataset(
     throw new ConfigError([{ field: '--workers', message }])
   }
   const split = findGivenSplit(listing.splits)
-  const hasTestSet = split !== null && (givenSettings.testSplit ?? 'auto') === 'auto'
+  const hasTestSet = split !== null && keepsGivenTestSet(givenSettings.testSplit)
   const trainCount = hasTestSet ? split.trainCount : files.length
   if (!isPartitionedByOwner) checkOwnerSizes(owners ?? [])
   // A data set may have other owners for its test set.
@@ -221,7 +222,7 @@ async function loadListedImages(
   }
   addNote(describeClasses(listing, classNames))
   for (const note of notes) addNote(note)
-  const keptSplit = config.testSplit === 'auto' ? split : null
+  const keptSplit = keepsGivenTestSet(config.testSplit) ? split : null
   const splitNames = [...new Set(listing.splits)].filter((name) => name !== null)
   if (keptSplit) addNote(keptSplit.note)
   else if (splitNames.length > 1)

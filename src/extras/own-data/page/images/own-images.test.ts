@@ -1,9 +1,10 @@
 import { afterEach, expect, test } from 'vitest'
 import { useLab } from '../../../../app/api/lab.ts'
 import { formatParentSetting, toModelWithProvenance } from '../../../../cluster/index.ts'
+import { freshDevices } from '../../../../cluster/terms/terms.fixture.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import { splitExamples } from '../../pipeline/split.ts'
-import { buildSimulatedShards, offerTabExamples } from '../own-examples.ts'
+import { buildSimulatedShards, offerTabExamples, prepareOwnDataLaunch } from '../own-examples.ts'
 import { noteTrainedModel } from './learned-images.ts'
 import {
   addNewImages,
@@ -16,6 +17,7 @@ import {
 const IMAGE_BYTES = 32 * 32 * 3
 const createImage = (shade: number) => new Uint8Array(IMAGE_BYTES).fill(shade)
 const { room } = useLab.getState()
+const { enterAll } = freshDevices()
 
 afterEach(() => {
   replaceOwnImages([])
@@ -102,4 +104,21 @@ test('a model from another browser is tested on no image that it has learned, or
   expect(() => continueFrom({ ...model, provenance: { dataset: 'own' } })).toThrow(
     'Give a test set',
   )
+})
+
+test('a model that had a given test set claims no split by content', async () => {
+  const classNames = ['a', 'b']
+  useLab.setState({ room: { ...room, classes: classNames.map((name) => ({ key: name, name })) } })
+  const images = range(0, 60).map(createImage)
+  for (const [i, image] of images.entries()) addOwnImages(classNames[i % 2], [image])
+  const [tab] = await enterAll(['ada'])
+  async function trainAndReadSplit() {
+    const config = { dataset: 'own', classNames, workers: 2, partition: 'iid' }
+    const launch = await prepareOwnDataLaunch({ config, simulated: true, kind: 'new' }, tab)
+    const model = toModelWithProvenance(parseRunConfig(launch.config), Float32Array.of(1))
+    return model.provenance.contentSplit
+  }
+  expect(await trainAndReadSplit()).toMatchObject({ seed: 42 })
+  for (const image of images.slice(0, 6)) givenTestImages.add(image)
+  expect(await trainAndReadSplit()).toBeUndefined()
 })

@@ -13,6 +13,7 @@ import {
   type Examples,
   findImportedInputShape,
   type ImageShape,
+  keepsGivenTestSet,
   MAX_IMAGE_SIZE,
   MIN_IMAGE_SIZE,
   ownImageSizes,
@@ -165,6 +166,9 @@ export function listLabeledImages(
     .filter(({ label }) => label >= 0)
 }
 
+export const hasGivenTestImages = (classNames: readonly string[] = []): boolean =>
+  listLabeledImages(classNames).some(({ bytes }) => givenTestImages.has(bytes))
+
 /** Returns the images on which the statistics of this tab's training images are measured. */
 export function sampleTrainingImages(classNames: readonly string[], shape: ImageShape) {
   const images = listLabeledImages(classNames).filter(({ bytes }) => !givenTestImages.has(bytes))
@@ -182,7 +186,7 @@ export function buildOwnImageExamples(config: RunConfig): Examples {
   const givenTests = Uint8Array.from(storedImages, (bytes) => Number(givenTestImages.has(bytes)))
   const labels = Uint8Array.from(ownImages, ({ label }) => label)
   const isTest =
-    config.testSplit === 'auto' && givenTests.includes(1)
+    keepsGivenTestSet(config.testSplit) && givenTests.includes(1)
       ? givenTests
       : markContinuedTests(storedImages, { images, labels }, config)
   return {
