@@ -102,9 +102,9 @@ it('embeds each image once for all workers and runs, and displays the images ins
 
 it('trains on the precomputed embeddings that come with own images', async () => {
   const labels = Uint8Array.from({ length: 20 }, (_, i) => i % 2)
-  // The pictures are all alike, so only the rows tell the classes apart.
+  // Each picture is in both classes, so only the rows tell the classes apart.
   const own = {
-    images: new Uint8Array(20 * 32 * 32 * 3),
+    images: new Uint8Array(20 * 3_072).map((_, i) => Math.floor(i / (2 * 3_072))),
     labels,
     embeddings: new Uint8Array(20 * width).map((_, i) =>
       quantizeFeature(labels[Math.floor(i / width)] - 0.5),

@@ -1,6 +1,7 @@
 /* A room normalizes images with the pooled statistics of its tabs, on their owners' terms. */
 
 import { expect, it, vi } from 'vitest'
+import { useLab } from '../../../app/api/lab.ts'
 import { freshDevices } from '../../../cluster/terms/terms.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { prepareOwnDataLaunch } from '../page/own-examples.ts'
@@ -9,6 +10,7 @@ import { waitForAgreement } from './table-sums.fixture.ts'
 import { getTableSums } from './table-sums.ts'
 
 const { world, enterAll } = freshDevices(ownDataInRoom)
+useLab.setState(({ room }) => ({ room: { ...room, classes: [] } }))
 
 /** Each device has 20 images of one dark shade: 0, 10 or 20. */
 async function enterWithImages(devices: string[]) {

@@ -18,7 +18,7 @@ const tab = {
   coordinator: {
     updateAbout: told,
     onTick() {},
-    terms: { subscribe() {}, get: () => defaultTerms },
+    terms: { subscribe() {}, setData() {}, get: () => defaultTerms },
   },
   room: { setReceiver() {}, subscribe() {}, onMessage() {} },
 } as unknown as Tab
