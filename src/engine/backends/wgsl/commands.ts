@@ -85,6 +85,11 @@ const createReadBack = (): ReadBack => ({
 })
 
 export class Commands {
+  /**
+   * Each function records the gradients of workers that are in the middle of a step. A read-back
+   * waits for them, because with DP-SGD, some workers have more examples than others.
+   */
+  readonly unfinishedSteps = new Set<() => void>()
   /** number of submissions so far */
   submitCount = 0
   /** number of buffers created so far by all users of this device */
@@ -260,10 +265,7 @@ export class Commands {
     else this.copy(from, { buffer: this.results, offset: result.offset }, size)
     return {
       read: async () => {
-        // If the copy is not submitted yet, other workers of this thread get a chance to add their
-        // reads to the same submission.
-        if (this.readBackCount === readBackCount) await yieldToMessages()
-        if (this.readBackCount === readBackCount) this.submit()
+        await this.submitSoon(() => this.readBackCount > readBackCount)
         readBack.arrival ??= this.fetchResults(readBack)
         await readBack.arrival
         return result.values
@@ -283,6 +285,16 @@ export class Commands {
     return this.pendingMaps.size > 0
       ? Promise.race(this.pendingMaps).catch(logIgnored('backend', 'waiting for the GPU'))
       : null
+  }
+
+  /** Submits after the other workers of this thread have had a chance to add their work and reads. */
+  async submitSoon(isSubmitted: () => boolean): Promise<void> {
+    while (!isSubmitted()) {
+      await yieldToMessages()
+      if (isSubmitted()) return
+      if (this.unfinishedSteps.size === 0) return this.submit()
+      for (const recordSteps of this.unfinishedSteps) recordSteps()
+    }
   }
 
   /** Submits everything recorded so far, with one read-back for all results. */

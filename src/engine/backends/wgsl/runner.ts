@@ -103,6 +103,8 @@ export function createWgslRunner(
     state,
 
     async gradient(parameters, batch, into) {
+      // A step ends with a request for its loss.
+      const continuesStep = pendingResults.length > 0
       for (const pendingRead of pendingResults) pendingRead.drop()
       pendingResults = []
       await partwiseGradient.compute(batch, into, async (part, partGradient) => {
@@ -117,6 +119,7 @@ export function createWgslRunner(
             gradient: partGradient,
             state,
             batch: part,
+            continuesStep,
             hasWorkerLeft: () => isDisposed,
           }),
         )

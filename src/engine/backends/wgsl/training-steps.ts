@@ -26,6 +26,8 @@ export interface NetworkInput {
 export interface TrainingStep extends NetworkInput {
   /** where to write the gradient */
   gradient: Vector
+  /** whether it follows another gradient of the worker's step, such as that of another example */
+  continuesStep?: boolean
   /** whether the worker has left meanwhile, and its buffers are destroyed */
   hasWorkerLeft(): boolean
 }
@@ -60,6 +62,7 @@ export class StepBatcher {
   record(step: TrainingStep): Promise<PendingRead> {
     return new Promise((resolve, reject) => {
       this.waitingSteps.push({ step, resolve, reject })
+      if (step.continuesStep) this.commands.unfinishedSteps.add(this.recordWaiting)
       if (this.waitingSteps.length === this.compiled.networks) this.recordWaiting()
       else if (this.waitingSteps.length === 1) void this.recordWhenQuiet()
     })
@@ -84,8 +87,9 @@ export class StepBatcher {
     if (this.waitingSteps === group) this.recordWaiting()
   }
 
-  private recordWaiting(): void {
+  private readonly recordWaiting = (): void => {
     const { commands, compiled: gpuPlan } = this
+    commands.unfinishedSteps.delete(this.recordWaiting)
     const liveSteps = this.waitingSteps.filter(({ step }) => !step.hasWorkerLeft())
     for (const { step, reject } of this.waitingSteps)
       if (step.hasWorkerLeft())

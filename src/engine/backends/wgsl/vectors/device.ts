@@ -17,7 +17,6 @@ import type {
 } from '../../../base/device.ts'
 import type { Formula } from '../../../base/formula.ts'
 import type { Vector } from '../../../base/vector.ts'
-import { yieldToMessages } from '../../../base/yield.ts'
 import type { BufferPosition, Commands, PendingRead } from '../commands.ts'
 import type { Pipelines } from '../pipelines.ts'
 import { type Block, Pages } from './pages.ts'
@@ -103,9 +102,7 @@ export class GpuDevice implements Device<Block> {
       pendingRead = this.commands.readLater(getPosition(source), 4 * source.size)
     })
     return async () => {
-      // Other workers of this thread get a chance to add their operations and reads.
-      if (!pendingRead) await yieldToMessages()
-      if (!pendingRead) this.commands.submit()
+      await this.commands.submitSoon(() => pendingRead !== undefined)
       return new Float32Array(await (pendingRead as PendingRead).read())
     }
   }
