@@ -237,9 +237,11 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
       `table:${files}`,
       '--label',
       'rent',
+      '--secure-aggregation',
+      'false',
     )
     expect(await tabs[0].summary()).toMatchObject({
-      config: { workers: 4, model: 'mlp-ple' },
+      config: { workers: 4, model: 'mlp-ple', privacy: { id: 'none' } },
       parametersSha256,
     })
   } finally {
