@@ -11,7 +11,7 @@ import { takeRunLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { listFreeTabs } from '../../record/cluster-view.ts'
-import { computeRunFigures, type StoredRun } from '../../record/past-runs/stored-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
 import { openDashboardTab } from '../room/open-tab.ts'
 import { addToLog, type LabState, useLab, waitForState } from '../store.ts'
@@ -120,7 +120,6 @@ export async function continueAsHost(
     broadcast({ type: 'continued', notice })
     // The continued run has a new id. Its record is stored first, so that a crash at any moment
     // leaves the checkpoint with a stored run.
-    const figures = computeRunFigures(metrics, run.config)
     const record: StoredRun = {
       ...run,
       id: runId,
@@ -128,9 +127,8 @@ export async function continueAsHost(
       message: '',
       wasUnderWay: true,
       wasStopped: false,
-      figures,
     }
-    await storeRun(record, metrics, recording.insight)
+    await storeRun(record, recording.metrics, recording.insight)
     const { replaceContinuedRun } = await loadDatabase()
     if (!wasStorageRefused(runId)) await replaceContinuedRun(run.id, step, runId)
   } finally {

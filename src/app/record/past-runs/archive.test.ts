@@ -19,6 +19,21 @@ it('stores, lists newest first, renames and removes runs, also if the browser re
   expect((await archive.list()).map(({ id }) => id)).toEqual(['new'])
 })
 
+it('replaces neither the metrics nor the model of a run by those of an earlier step', async () => {
+  const archive = createMemoryArchive()
+  const run = createArchivedRun('a', 1)
+  const weights = Float32Array.of(1)
+  for (const step of [40, 510, 72])
+    await archive.put(
+      { ...run, figures: { ...run.figures, steps: step } },
+      { metrics: new Uint8Array(step), insight: null },
+      { type: 'models', rank: 0, step, own: weights, averaged: weights },
+    )
+  expect((await archive.get('a'))?.figures.steps).toBe(510)
+  expect((await archive.files('a'))?.metrics).toHaveLength(510)
+  expect((await archive.models('a'))?.step).toBe(510)
+})
+
 it('keeps a run in memory where the database has no room for it', async () => {
   const files = { metrics: new Uint8Array(1), insight: null }
   const refused: string[] = []

@@ -7,11 +7,7 @@
 
 import { ConfigError, getDataTraits, readPastConfig } from '../../../engine/index.ts'
 import type { RunFiles, RunModels, RunRecord } from '../database/schema.ts'
-import {
-  mergeInsight,
-  type RecordedInsight,
-  removeExamples,
-} from '../predictions/recorded-insight.ts'
+import { mergeInsight, removeExamples } from '../predictions/recorded-insight.ts'
 import type { StoredRun } from './stored-run.ts'
 
 /** A run in the archive. */
@@ -28,10 +24,7 @@ export interface RunArchive {
   /** Calls the listener with all runs, soon and after each change that any tab makes. */
   watch(listener: (runs: ArchivedRun[]) => void): void
   get(id: string): Promise<ArchivedRun | undefined>
-  /**
-   * Writes a run completely or not at all. It keeps the user's changes, stored models, and the
-   * predictions that another tab of this browser has stored for its own worker.
-   */
+  /** Writes a run completely or not at all, and keeps what `buildArchiveEntry` says. */
   put(run: StoredRun, files: RunFiles, models?: RunModels): Promise<void>
   files(id: string): Promise<RunFiles | undefined>
   models(id: string): Promise<RunModels | undefined>
@@ -40,23 +33,41 @@ export interface RunArchive {
   remove(id: string): Promise<void>
 }
 
-/** Builds what is stored for a run, from what is new and what is stored already. */
+/** All that is stored of a run, except its checkpoints. */
+export interface ArchiveEntry {
+  run: RunRecord
+  files: RunFiles
+  models?: RunModels
+}
+
+/**
+ * Builds what is stored for a run, from what is new and what is stored already. Every write goes
+ * through here, and nothing is replaced by less: the metrics and the models of the later step stay.
+ */
 export function buildArchiveEntry(
-  run: ArchivedRun,
-  files: RunFiles,
-  storedRun: RunRecord | undefined,
-  storedInsight: RecordedInsight | null = null,
-): { run: RunRecord; files: RunFiles } {
+  { run, files, models }: ArchiveEntry,
+  stored: Partial<ArchiveEntry> = {},
+): ArchiveEntry {
   const newInsight =
     files.insight && getDataTraits(run.config).isPrivate
       ? removeExamples(files.insight)
       : files.insight
   // A simulated run is stored by a single tab, which has the insight of all workers. In a run of
   // several tabs, each has only its own worker's, so they are merged.
-  const insight = run.simulated && newInsight ? newInsight : mergeInsight(storedInsight, newInsight)
-  const { hasModel: _, ...record } = run
-  const { name, deletedAtMs } = storedRun ?? run
-  return { run: { ...record, name, deletedAtMs }, files: { ...files, insight } }
+  const insight =
+    run.simulated && newInsight
+      ? newInsight
+      : mergeInsight(stored.files?.insight ?? null, newInsight)
+  const isBehind = run.figures.steps < (stored.run?.figures.steps ?? 0)
+  const { hasModel: _, ...record }: ArchivedRun = (isBehind && stored.run) || run
+  const { metrics } = (isBehind && stored.files) || files
+  const { name, deletedAtMs } = stored.run ?? run
+  const hasLaterModels = models && (!stored.models || models.step > stored.models.step)
+  return {
+    run: { ...record, config: run.config, name, deletedAtMs },
+    files: { metrics, insight },
+    models: hasLaterModels ? models : stored.models,
+  }
 }
 
 export const sortNewestFirst = (runs: ArchivedRun[]) =>

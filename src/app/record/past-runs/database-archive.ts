@@ -27,12 +27,15 @@ export const databaseArchive: RunArchive = {
   },
   put: (run, files, models) =>
     database.transaction('rw', runTables, async () => {
-      const storedRun = await database.runs.get(run.id)
-      const storedFiles = await database.metrics.get(run.id)
-      const entry = buildArchiveEntry(run, files, storedRun, storedFiles?.insight)
+      const stored = {
+        run: await database.runs.get(run.id),
+        files: await database.metrics.get(run.id),
+        models: models && (await database.models.get(run.id)),
+      }
+      const entry = buildArchiveEntry({ run, files, models }, stored)
       await database.runs.put({ ...entry.run, config: toStoredConfig(run.config) })
       await database.metrics.put(entry.files, run.id)
-      if (models && !(await hasModel(run.id))) await database.models.put(models, run.id)
+      if (models && entry.models === models) await database.models.put(models, run.id)
       await deleteReplacedCheckpoints(run.id)
     }),
   files: (id) => database.metrics.get(id),

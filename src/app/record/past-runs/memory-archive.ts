@@ -2,11 +2,17 @@
 
 import type { RunFiles, RunModels } from '../database/schema.ts'
 import { countInsightBytes } from '../predictions/recorded-insight.ts'
-import { type ArchivedRun, buildArchiveEntry, type RunArchive, sortNewestFirst } from './archive.ts'
+import {
+  type ArchivedRun,
+  type ArchiveEntry,
+  buildArchiveEntry,
+  type RunArchive,
+  sortNewestFirst,
+} from './archive.ts'
 import type { StoredRun } from './stored-run.ts'
 
 export function createMemoryArchive(): RunArchive {
-  const entries = new Map<string, { run: ArchivedRun; files: RunFiles; models?: RunModels }>()
+  const entries = new Map<string, ArchiveEntry>()
   const listeners: ((runs: ArchivedRun[]) => void)[] = []
   const listRuns = () =>
     sortNewestFirst(
@@ -23,9 +29,7 @@ export function createMemoryArchive(): RunArchive {
     },
     get: async (id) => entries.get(id)?.run,
     async put(run, files, models) {
-      const stored = entries.get(run.id)
-      const entry = buildArchiveEntry(run, files, stored?.run, stored?.files.insight)
-      entries.set(run.id, { ...entry, models: stored?.models ?? models })
+      entries.set(run.id, buildArchiveEntry({ run, files, models }, entries.get(run.id)))
       notify()
     },
     files: async (id) => entries.get(id)?.files,

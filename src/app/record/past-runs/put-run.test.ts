@@ -41,13 +41,13 @@ it('keeps a run finished when a tab that left earlier stores it last', async () 
   expect(metrics.workers.get(0)?.finished).toMatchObject({ steps: 3 })
 })
 
-it('lets a simulation go back to its checkpoint', async () => {
+it('keeps all steps of a simulation that has gone back to its checkpoint', async () => {
   const simulation = { ...underWay, simulated: true }
-  const { steps } = await storeFromPages(
+  const { record, steps } = await storeFromPages(
     [simulation, createSteps(1, 2, 3)],
     [simulation, createSteps(1, 2)],
   )
-  expect(steps).toEqual([1, 2])
+  expect([record.figures.steps, steps]).toEqual([3, [1, 2, 3]])
 })
 
 it('opens a run that a further worker has joined', async () => {

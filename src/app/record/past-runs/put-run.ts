@@ -1,6 +1,6 @@
 /*
  * Writes a run to the browser's archive. Every tab of a multi-tab run stores the same run, and a
- * tab that was reloaded or joined late has only some of the metrics. So a stored record is never
+ * tab that was reloaded, joined late or went back to a checkpoint has only some of the metrics. So a stored record is never
  * replaced by one with fewer events: the two are merged. A record's `coverage` says which events it
  * has, `figures` are its key results, and `seats` are its workers.
  */
@@ -38,9 +38,7 @@ export function putRun(
     const storedRun = await archive.get(run.id)
     const record = storedRun ? updateRecord(storedRun, run) : { ...run }
     let metrics = ownMetrics
-    // A simulated run is never merged. Only one tab stores it, and that tab drops steps on purpose
-    // when it resumes from a checkpoint.
-    if (storedRun && !run.simulated && mayLackEvents(ownMetrics, storedRun)) {
+    if (storedRun && mayLackEvents(ownMetrics, storedRun)) {
       metrics = ownMetrics.mergeEarlierEvents(await loadEvents(archive, run.id))
       record.figures = computeRunFigures(metrics, record.config)
     }
