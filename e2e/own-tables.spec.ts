@@ -3,7 +3,7 @@ import type { Page } from '@playwright/test'
 import { exampleTables } from '../src/extras/own-data/tables/examples.ts'
 import { violations } from './axe.ts'
 import { simulate } from './command-line.ts'
-import { expect, Tab, test } from './lab-fixture.ts'
+import { entriesIn, expect, Tab, test } from './lab-fixture.ts'
 import { press, visit } from './people.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
@@ -195,6 +195,14 @@ test('somebody alone tries the hospitals on a phone, then another method on the 
   expect(simulated.parametersSha256).toBe((await tab.summary())?.parametersSha256)
 
   await page.setViewportSize({ width: 1280, height: 800 })
+  const results = await page.locator('.table-findings').innerText()
+  await expect
+    .poll(async () => JSON.stringify(await entriesIn(page, 'tabswarm', 'itemValues')))
+    .toContain('"findings":{')
+  await page.reload()
+  await expect(page.getByRole('combobox', { name: 'Predict' })).toHaveValue('days in hospital')
+  await expect(page.locator('.table-findings')).toHaveText(results, { useInnerText: true })
+  await expect(part(page, 'Try a new row')).toContainText('trained on hospitals.csv')
   await press(page, /^See what it cost/)
   await expect(page.getByText(/explains \d+ % of the variance of “days in hospital”/)).toBeVisible()
   await page.getByRole('combobox', { name: 'Model' }).click()
@@ -205,4 +213,22 @@ test('somebody alone tries the hospitals on a phone, then another method on the 
   // Means of people's rows belong in no address.
   expect(page.url()).toContain('dataset=own-table')
   expect(page.url()).not.toContain('table=')
+
+  // The first table's model does not stand beside the next table.
+  await press(page, 'Bring your own table')
+  await page
+    .locator('input[type=file]')
+    .first()
+    .setInputFiles({
+      name: 'next.csv',
+      mimeType: 'text/csv',
+      buffer: Buffer.from((await hospitals())[0].join('\n')),
+    })
+  await expect
+    .poll(async () => JSON.stringify(await entriesIn(page, 'tabswarm', 'items')))
+    .toContain('next.csv')
+  await page.reload()
+  await expect(part(page, 'Your table')).toContainText('next.csv')
+  await expect.poll(async () => (await tab.state()).run?.phase).toBe('replay')
+  await expect(part(page, 'Try a new row')).toHaveCount(0)
 })

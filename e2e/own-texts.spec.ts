@@ -152,7 +152,8 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   await ben.page.reload()
   await expect(card(ben).getByText('letters.md')).toHaveCount(0)
 
-  // The model is kept with its run, and writes again.
+  // The run is on screen again, and its model writes.
+  await expect.poll(async () => (await ben.state()).run?.phase).toBe('replay')
   await ben.page.getByRole('tab', { name: 'Writing' }).click()
   await ben.page.getByRole('textbox', { name: 'How the text begins' }).fill('Dear ')
   await ben.page.getByRole('button', { name: 'Go on' }).click()

@@ -1,5 +1,4 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { unzipSync } from 'fflate'
 import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
 const query = `?${new URLSearchParams({ simulated: 'true', workers: '2', backend: 'simd' })}`
@@ -98,10 +97,14 @@ test('every tab follows the runs and their trash, a double click deletes one run
   const { page } = tab
   const otherNames = other.page.getByRole('textbox', { name: /^Name of/ })
   await other.page.getByRole('tab', { name: 'Runs' }).click()
+  const summaries = []
   for (const count of [1, 2, 3]) {
-    await tab.start({ ...short, seed: count }, { simulated: true })
+    await tab.start({ ...short, seed: count, targetAccuracy: 0.01 }, { simulated: true })
     await expect(otherNames).toHaveCount(count)
+    summaries.push(await tab.summary())
   }
+  expect(summaries[1]?.target?.reached?.step).toBeLessThan(short.steps)
+  await expect(other.page.getByRole('cell', { name: /^[\d.]+ kB$/ })).toHaveCount(3)
   await page.getByRole('tab', { name: 'Runs' }).click()
   const name = page.getByRole('textbox', { name: /^Name of/ }).nth(1)
   await name.fill('Second')
@@ -110,14 +113,18 @@ test('every tab follows the runs and their trash, a double click deletes one run
 
   await page.getByRole('button', { name: 'Delete “Second”' }).dblclick({ delay: 100 })
   await expect(otherNames).toHaveCount(2)
+  await page.getByRole('tab', { name: 'Charts' }).click()
+  await expect(
+    page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
+  ).toHaveCount(1)
+  await page.getByRole('tab', { name: 'Runs' }).click()
   await other.page.getByText('Trash (1)').click()
   await other.page.getByRole('button', { name: 'Restore “Second”' }).click()
   await page.getByRole('button', { name: 'Export “Second”' }).click()
   await expect(page.getByRole('menuitem', { name: 'Model (.safetensors)' })).toBeEnabled()
   const downloading = page.waitForEvent('download')
   await page.getByRole('menuitem', { name: 'Everything (.zip)' }).click()
-  const zip = unzipSync(await readFile(await (await downloading).path()))
-  expect(Object.keys(zip)).toContain('model.safetensors')
+  const buffer = await readFile(await (await downloading).path())
 
   await page.getByRole('button', { name: 'Delete “Second”' }).click()
   await page.getByText('Trash (1)').click()
@@ -125,6 +132,23 @@ test('every tab follows the runs and their trash, a double click deletes one run
   await expect(other.page.getByText('Trash (1)')).toHaveCount(0)
   for (const table of ['runs', 'metrics', 'models'])
     expect(await entriesIn(page, 'tabswarm', table)).toHaveLength(2)
+
+  // The ZIP file brings back the run and its model, whose file follows the run's name.
+  await page
+    .locator('input[type=file]')
+    .first()
+    .setInputFiles({ name: 'Second.zip', mimeType: 'application/zip', buffer })
+  await expect.poll(() => tab.summary()).toEqual(summaries[1])
+  await expect(otherNames).toHaveCount(3)
+  await otherNames.first().fill('Back')
+  await otherNames.first().press('Enter')
+  await expect(page.getByRole('region', { name: 'Recording' })).toContainText('Back')
+  await page.getByRole('button', { name: 'Export', exact: true }).click()
+  const savingModel = page.waitForEvent('download')
+  await page.getByRole('menuitem', { name: 'Model (.safetensors)' }).click()
+  expect((await savingModel).suggestedFilename()).toMatch(/^tabswarm Back /)
+  await other.page.getByRole('button', { name: 'Delete “Back”' }).click()
+  await expect(page.getByRole('region', { name: 'Recording' })).toHaveCount(0)
 })
 
 test('where the browser blocks site data, the tab trains all the same; a run stays until the page is closed, and its file opens as a recording', async ({
@@ -169,7 +193,7 @@ test('where the browser blocks site data, the tab trains all the same; a run sta
     buffer: Buffer.from('nonsense\n'),
   })
   await expect(page.getByRole('alert').first()).toContainText(
-    'broken.jsonl is not a recorded run. Choose a metrics.jsonl file.',
+    'broken.jsonl is not a recorded run. Choose a metrics.jsonl file, or “Everything (.zip)”.',
   )
   await input.setInputFiles({ name: 'metrics.jsonl', mimeType: 'application/jsonl', buffer: lines })
   await expect(page.getByRole('region', { name: 'Recording' })).toContainText('1 worker')

@@ -15,6 +15,7 @@ export {
   offerUndo,
   openView,
   removeWithUndo,
+  restorePage,
   revealViews,
   setDraft,
   setField,
@@ -26,14 +27,16 @@ export type { PageState } from '../lab/page-state.ts'
 export { waitUntilRunsStored } from '../lab/past-runs/auto-store.ts'
 export { compareOnlyRuns } from '../lab/past-runs/compare.ts'
 export { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
-export { getShownOutcome, leaveReplay } from '../lab/past-runs/replay.ts'
+export { getShownOutcome, leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 export { importSettings } from '../lab/past-runs/run-files.ts'
 export { SavedItems } from '../lab/past-runs/saved-items.ts'
 export { loadTrainedModel } from '../lab/past-runs/stored-model.ts'
 export {
   loadLastShownRun,
   loadMetrics,
+  loadRecording,
   loadResults,
+  loadStoredRun,
   loadStoredRuns,
   storeRun,
   useStoredRuns,

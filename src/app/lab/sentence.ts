@@ -244,8 +244,12 @@ function describeTextProgress({ loss }: RunResult): string {
 const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
   simulation ? 'Choose more workers' : 'Open another tab'
 
-function describeConsensusDistance({ consensusDistance }: RunResult, config: RunConfig): string {
-  const areEqual = consensusDistance !== null && isExactConsensus(consensusDistance)
+function describeConsensusDistance(
+  { consensusDistance, step, averagedStep }: RunResult,
+  config: RunConfig,
+): string {
+  const areEqual =
+    averagedStep === step && consensusDistance !== null && isExactConsensus(consensusDistance)
   return areEqual && isAveragingGlobal(config)
     ? 'After each round all models are equal, because every worker averages with every other'
     : 'The consensus distance shows how far apart the models are'

@@ -10,8 +10,8 @@ import {
   encodeBase64,
   type LabAutomation,
   packWorker,
+  RunningSummary,
   type RunSummary,
-  summarizeRun,
   unpackWorker,
   writeSafetensors,
 } from '../../cluster/index.ts'
@@ -128,17 +128,22 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
       if (!run) return null
       // The summary of a replayed run covers the whole run, whatever the playback position.
       const allMetrics = replay?.cursor.recording.allMetrics ?? metrics
-      const facts = {
+      const summary = new RunningSummary({
         run: run.id,
         simulated: run.simulation !== null,
         config: run.config,
         backends: listWorkerBackends(run, backendsByTab),
-      }
+        notes: (replay?.storedRun ?? run).notes,
+      })
+      const events = [
+        ...allMetrics.evaluationEvents(),
+        ...allMetrics.lastEvents(),
+        ...allMetrics.notes,
+      ]
+      for (const event of events) summary.add(event)
       const isRunning: boolean = isActive(run)
-      return summarizeRun(
-        { ...facts, notes: (replay?.storedRun ?? run).notes },
+      return summary.build(
         replay?.storedRun.end ?? (isRunning ? 'unfinished' : toRunEnd(run.phase)),
-        [...allMetrics.lastEvents(), ...allMetrics.notes],
       )
     },
     model(modelKind) {

@@ -1,7 +1,13 @@
 import { logIgnored, selectCifarFiles } from '../../engine/index.ts'
 import type { LabActions } from '../lab/action-types.ts'
 import type { FileType } from '../lab/extras.ts'
-import { importRun, isCheckpointFile, isMetricsFile } from '../lab/past-runs/run-files.ts'
+import {
+  importRun,
+  importRunFolder,
+  isCheckpointFile,
+  isMetricsFile,
+  isRunFolder,
+} from '../lab/past-runs/run-files.ts'
 import { useLab } from '../lab/store.ts'
 
 /**
@@ -18,6 +24,7 @@ export async function openFiles(
   if (files.length === 0) return
   const state = useLab.getState()
   const fileTypes: FileType[] = [
+    { priority: 95, accepts: isRunFolder, open: importRunFolder },
     { priority: 70, accepts: ([file]) => isMetricsFile(file), open: ([file]) => importRun(file) },
     {
       priority: 70,

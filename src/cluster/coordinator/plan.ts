@@ -11,10 +11,11 @@
  */
 
 import { z } from 'zod'
-import { backendNames, findUserData, numberOrNaN, parseRunConfig } from '../../engine/index.ts'
+import { findUserData, parseRunConfig } from '../../engine/index.ts'
 import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { deviceSchema } from '../terms/devices.ts'
 import { breachSchema, dataKindSchema, termsSchema } from '../terms/terms.ts'
+import { backendChoiceSchema } from '../worker/backend-schema.ts'
 import { sentSoFarSchema } from './sent-so-far.ts'
 
 const peerIdSchema = z.string().min(1).max(80)
@@ -154,22 +155,7 @@ const formerIdentitySchema = z.object({ run: z.string().max(64), worker: countSc
 
 const aboutSchema = z.object({
   /** Null until the page's worker has reported its backend. */
-  backend: z
-    .object({
-      name: z.enum(backendNames).exclude(['auto']),
-      reason: boundedTextSchema,
-      adapter: boundedTextSchema.nullable(),
-      hardware: z.boolean(),
-      selfTest: z
-        .object({
-          loss: numberOrNaN,
-          gradient: numberOrNaN,
-          speedup: numberOrNaN,
-          kernels: boundedTextSchema.optional(),
-        })
-        .nullable(),
-    })
-    .nullable(),
+  backend: backendChoiceSchema.nullable(),
   /** The worker has other work and takes part in no run. */
   busy: z.boolean(),
   /** The worker that the tab was before it was reloaded. */

@@ -88,7 +88,7 @@ async function recognizeCompleteDataset(
   if (!dataset)
     throw new LabError(
       'dataset',
-      `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”.`,
+      `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”. A run opens from its “Everything (.zip)”, and a model from its .safetensors file.`,
     )
   const officialNames = files.map(({ name }) => getFileFormat(dataset).findOfficialName(name))
   // An archive has no official file name, and is checked when it is unpacked.

@@ -15,6 +15,7 @@ import {
   toStoredConfig,
   truncateText,
 } from '../../engine/index.ts'
+import { backendChoiceSchema } from '../worker/backend-schema.ts'
 import { computeSpectralGap } from '../worker/partners.ts'
 import type { SummaryFacts } from './summary.ts'
 
@@ -36,8 +37,12 @@ export interface HeaderFacts {
   parameters: number | null
 }
 
+/** Older files have no `backends` and `notes`. */
+type HeaderSummaryFacts = Pick<SummaryFacts, 'run' | 'simulated' | 'config' | 'notes'> &
+  Partial<Pick<SummaryFacts, 'backends'>>
+
 /** The first line of a metrics file, which describes the run. */
-export interface MetricHeader extends Pick<SummaryFacts, 'run' | 'simulated' | 'config'> {
+export interface MetricHeader extends HeaderSummaryFacts {
   type: 'header'
   schema: 'tabswarm/metrics/1'
   /**
@@ -49,7 +54,7 @@ export interface MetricHeader extends Pick<SummaryFacts, 'run' | 'simulated' | '
 }
 
 export function createMetricHeader(
-  { run, simulated, config }: Pick<SummaryFacts, 'run' | 'simulated' | 'config'>,
+  { run, simulated, config, backends, notes }: HeaderSummaryFacts,
   knownFacts?: Omit<HeaderFacts, 'spectralGap'>,
 ): MetricHeader {
   const facts = knownFacts && { facts: { ...knownFacts, spectralGap: computeSpectralGap(config) } }
@@ -59,6 +64,8 @@ export function createMetricHeader(
     run,
     simulated,
     config: toStoredConfig(config),
+    backends,
+    notes,
     ...facts,
   }
 }
@@ -86,6 +93,8 @@ const headerSchema = z.object({
   run: z.string().min(1).max(200),
   simulated: z.boolean(),
   config: z.unknown(),
+  backends: z.array(backendChoiceSchema.nullable()).max(1_024).optional().catch(undefined),
+  notes: z.array(z.string()).optional(),
   from: z.string().max(300).optional(),
   facts: z
     .object({

@@ -50,6 +50,8 @@ export interface LineStyle {
   rank?: number
   /** The line belongs to an earlier run, which is shown for comparison and has this letter. */
   letter?: string
+  /** Its points are too far apart to be joined, and are drawn as dots. */
+  isDots?: boolean
   /** The line is drawn faintly, because a mean is in front of it. */
   faint?: boolean
   /** The line is a layer of a stacked area chart, which reaches from `low` to `high`. */

@@ -5,7 +5,6 @@
 
 import { memo, useMemo } from 'react'
 import { findNextEvaluation, getProgressUnit } from '../../../engine/index.ts'
-import type { ChartMark, LineChart } from '../../../library/index.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
@@ -15,14 +14,12 @@ import { type LabState, useLab } from '../../lab/store.ts'
 import { communicationChart } from '../../record/charts/bytes.ts'
 import { type Chart, createWorkerLines, type WorkerLine } from '../../record/charts/chart.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
-import { locateStep, type RowLine, type XAxis } from '../../record/charts/rows.ts'
+import type { RowLine } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { listShownWorkers } from '../../record/cluster-view.ts'
-import { listDepartures } from '../../record/departures.ts'
-import { lacksAveragedCurve } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { getSummaryCurve, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
-import { chooseXAxis, describeRunChart } from '../../record/past-runs/run-chart.ts'
+import type { NamedRun } from '../../record/past-runs/earlier-runs.ts'
+import { describeRunChart } from '../../record/past-runs/run-chart.ts'
 import { CommunicationFacts } from './CommunicationFacts.tsx'
 
 /** Counters that change whenever a chart with this `redrawsOn` has new data. */
@@ -50,33 +47,33 @@ export const LiveChart = memo(function LiveChart({
   earlierRuns = NO_EARLIER_RUNS,
   intro,
 }: Props) {
-  const chosenAxis = useLab((state) => state.xAxis)
+  const axis = useLab((state) => state.xAxis)
   const smoothing = useLab((state) => state.smoothing)
   const stepOrRound = useLab(getShownProgressUnit)
-  const axis = chooseXAxis(chart, chosenAxis, stepOrRound)
   const { metrics, revision } = useLiveMetrics(revisionSelectors[chart.redrawsOn])
   const run = useLab((state) => state.run)
-  // A lesson's text may refer to the workers' lines, so they stay even beside earlier runs.
   const isInLesson = useLab(({ lesson }) => lesson !== null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const lineChart = useMemo(() => {
-    const lines = listCurrentLines(chart, workerLines, isInLesson ? [] : earlierRuns, metrics)
-    const traffic = run ? { ...run, workerCount: run.workers.length } : undefined
-    const view = { axis, smoothing, earlier: earlierRuns }
-    const described = describeRunChart(chart, { metrics, run: traffic, lines, stepOrRound }, view)
-    return run ? addProgress(described, run, metrics, axis) : described
-  }, [
-    chart,
-    workerLines,
-    isInLesson,
-    earlierRuns,
-    metrics,
-    revision,
-    run,
-    axis,
-    smoothing,
-    stepOrRound,
-  ])
+  const lineChart = useMemo(
+    () =>
+      describeRunChart(
+        chart,
+        { metrics, run, workerLines, stepOrRound },
+        { axis, smoothing, earlier: earlierRuns, keepsWorkerLines: isInLesson },
+      ),
+    [
+      chart,
+      workerLines,
+      isInLesson,
+      earlierRuns,
+      metrics,
+      revision,
+      run,
+      axis,
+      smoothing,
+      stepOrRound,
+    ],
+  )
   const emptyReason = useLab((state) => explainEmptyChart(chart, state))
   const isStale = useStaleSeconds() !== null
   const footer = chart === communicationChart && run && metrics.stepCount > 0 && (
@@ -93,49 +90,6 @@ export const LiveChart = memo(function LiveChart({
     />
   )
 })
-
-/**
- * Lets the x axis reach to the planned end of the run, if that is known in its unit, and marks where
- * workers left.
- */
-function addProgress(
-  chart: LineChart,
-  run: ShownRun,
-  metrics: MetricsStore,
-  axis: XAxis,
-): LineChart {
-  const hasEndedEarly = run.phase === 'stopped' || run.phase === 'failed'
-  const end =
-    !hasEndedEarly && (axis === 'steps' || axis === 'epochs') ? run.config[axis] : undefined
-  const departures = listDepartures(run, metrics).map(
-    ({ step, text }): ChartMark => ({
-      kind: 'incident',
-      x: locateStep(metrics, axis, step),
-      label: text,
-      color: 'var(--bad)',
-    }),
-  )
-  return { ...chart, x: { ...chart.x, end }, marks: [...(chart.marks ?? []), ...departures] }
-}
-
-/**
- * Lists the lines of the run on screen. Earlier runs show only their averaged model, so while any
- * is drawn, the run on screen is reduced to that line too.
- * If it has no curve, the mean of the local models stays.
- */
-function listCurrentLines(
-  chart: Chart,
-  workerLines: RowLine[],
-  earlierRuns: readonly NamedRun[],
-  metrics: MetricsStore,
-): RowLine[] {
-  const lines = chart.listLines(workerLines)
-  const averagedLine = lines.find(({ key }) => key === 'averaged')
-  const hasCurve = (run: NamedRun) => getSummaryCurve(run, chart, 'steps', 'off').length > 1
-  if (!averagedLine || !earlierRuns.some(hasCurve)) return lines
-  const showsLocalModels = lacksAveragedCurve(metrics)
-  return lines.filter((line) => line === averagedLine || (showsLocalModels && line.key === 'mean'))
-}
 
 /** Returns whether the run on screen, or else the last earlier run, counts steps or rounds. */
 export const getShownProgressUnit = ({ run, earlierRuns }: Pick<LabState, 'run' | 'earlierRuns'>) =>

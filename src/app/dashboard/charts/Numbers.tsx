@@ -31,8 +31,9 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { findControlBytes } from '../../record/charts/bytes.ts'
+import { formatConsensusDistance } from '../../record/charts/consensus.ts'
 import { chartTexts, getSpectralGapLabel } from '../../record/charts/texts.ts'
-import { findLatestResult, isExactConsensus } from '../../record/metrics/latest.ts'
+import { findLatestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
   computeRunFigures,
@@ -86,7 +87,7 @@ interface Fact {
   note?: string | null
 }
 
-function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
+export function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   const latestEvaluation = findLatestResult(metrics, run.config)
   const facts: Fact[] = []
   const { step = 0, averagedStep = null, consensusDistance = null } = latestEvaluation ?? {}
@@ -127,9 +128,7 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   if (consensusDistance !== null && metrics.workers.size > 1 && !isCrossDevice)
     facts.push({
       name: 'Consensus distance',
-      value: isExactConsensus(consensusDistance)
-        ? chartTexts.exactConsensus
-        : `${formatNumber(consensusDistance)}${averagedStepSuffix}`,
+      value: `${formatConsensusDistance(consensusDistance)}${averagedStepSuffix}`,
     })
   const privacyBudget = computePrivacyBudget(
     run.config,

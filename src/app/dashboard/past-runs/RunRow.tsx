@@ -8,7 +8,7 @@ import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-reac
 import { type MouseEvent, useEffect, useState } from 'react'
 import type { TrainedModel } from '../../../engine/index.ts'
 import { buildRunFileName } from '../../base/download.ts'
-import { formatCount, formatDateTime } from '../../base/format.ts'
+import { formatBytes, formatDateTime } from '../../base/format.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { formatStepCount } from '../../base/texts/labels.ts'
@@ -84,7 +84,7 @@ export function RunRow({ run, difference, hasCheckpoint, onDelete }: RunRowProps
         {formatRunScore(config, results) ?? '–'}
       </td>
       <td className="figure" data-label={pastRunTexts.storedRuns.columns.sent}>
-        {formatMegabytes(results.sentBytes)}
+        {formatBytes(results.sentBytes)}
       </td>
       <td>
         <RunButtons run={run} onDelete={onDelete} />
@@ -92,10 +92,6 @@ export function RunRow({ run, difference, hasCheckpoint, onDelete }: RunRowProps
     </tr>
   )
 }
-
-/** Formats bytes as a number of megabytes, with one decimal below 100 MB. */
-const formatMegabytes = (bytes: number) =>
-  bytes < 1e8 ? (bytes / 1e6).toFixed(1) : formatCount(bytes / 1e6)
 
 /**
  * A text field that looks like text. Enter or leaving the field accepts the new name; Escape

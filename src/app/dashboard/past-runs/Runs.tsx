@@ -170,7 +170,7 @@ function OpenButton({ onOpen }: OpenFileProps) {
     <FileButton
       onChange={openFile}
       resetRef={resetInput}
-      accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx"
+      accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx,.safetensors,.zip"
     >
       {(props) => (
         <Tooltip label={pastRunTexts.storedRuns.importHint}>

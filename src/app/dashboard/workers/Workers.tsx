@@ -10,7 +10,7 @@ import {
   stepsPerRound,
   usesClientSampling,
 } from '../../../engine/index.ts'
-import { formatDuration, formatNumber } from '../../base/format.ts'
+import { formatDuration } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -19,8 +19,7 @@ import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { gradientAnglesChart } from '../../record/charts/angles.ts'
-import { consensusChart } from '../../record/charts/consensus.ts'
-import { chartTexts } from '../../record/charts/texts.ts'
+import { consensusChart, formatConsensusDistance } from '../../record/charts/consensus.ts'
 import { findOwnRank } from '../../record/cluster-view.ts'
 import { isExactConsensus } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -144,11 +143,7 @@ function Invariants() {
         <dl>
           <Invariant
             name={consensusChart.title}
-            value={
-              isExactConsensus(consensusDistance)
-                ? chartTexts.exactConsensus
-                : formatNumber(consensusDistance)
-            }
+            value={formatConsensusDistance(consensusDistance)}
             meaning={texts.consensusMeaning}
             isViolated={
               findAlgorithm(run.config.algorithm)?.commonModel === true &&

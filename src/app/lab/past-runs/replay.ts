@@ -54,7 +54,7 @@ export function openReplay(
   void addStoredModels(storedRun.id)
 }
 
-async function addStoredModels(runId: string): Promise<void> {
+export async function addStoredModels(runId: string): Promise<void> {
   const models = await loadModels(runId).catch(logIgnored('storage', 'loading a model', null))
   const { replay } = useLab.getState()
   if (models && replay?.storedRun.id === runId) useLab.setState({ replay: { ...replay, models } })

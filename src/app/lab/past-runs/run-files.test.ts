@@ -52,7 +52,7 @@ it('leaves everything as it was when that is canceled, when another file is open
 it('says of another kind of file what to choose instead', async () => {
   await importRun(new File([new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a])], 'rock1.png'))
   expect(useLab.getState().notice?.text).toBe(
-    'rock1.png is not a recorded run. Choose a metrics.jsonl file.',
+    'rock1.png is not a recorded run. Choose a metrics.jsonl file, or “Everything (.zip)”.',
   )
 })
 

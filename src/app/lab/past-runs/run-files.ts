@@ -7,6 +7,7 @@ import {
   CheckpointError,
   NotMetricsError,
   readCheckpoint,
+  readSafetensors,
   type SimulatedWorkerState,
   writeCheckpoint,
 } from '../../../cluster/index.ts'
@@ -18,6 +19,7 @@ import {
   parseChoices,
   readPastConfig,
   resolveStored,
+  unpackZip,
 } from '../../../engine/index.ts'
 import { findMinimalDraft } from '../../../library/index.ts'
 import { buildRunFileName, downloadFile } from '../../base/download.ts'
@@ -32,7 +34,7 @@ import {
 } from '../../record/past-runs/stored-run.ts'
 import { changeWithUndo, leaveStartPage } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
-import { openAndPlayReplay } from './replay.ts'
+import { addStoredModels, openAndPlayReplay } from './replay.ts'
 import { loadInsight, loadRecord, restoreRun, storeRun } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
@@ -88,10 +90,39 @@ export async function readRunFile(
 export const isMetricsFile = ({ name }: File) => /\.jsonl(\.gz)?$/i.test(name)
 
 /**
+ * Whether these are the files of a run's folder, or its “Everything (.zip)”. In a ZIP file, the name
+ * of the first entry begins at byte 30.
+ */
+export const isRunFolder = async (files: File[]): Promise<boolean> =>
+  files.length > 1
+    ? files.filter(({ name }) => name === 'metrics.jsonl').length === 1
+    : (await files[0].slice(30, 41).text()) === 'config.json'
+
+/** Imports the metrics and the model of such files. Errors are logged for the user. */
+export async function importRunFolder(files: File[]): Promise<void> {
+  try {
+    const contents = files.length > 1 ? files : await unpackFiles(files[0])
+    const findFile = (name: string) => contents.find((file) => file.name === name)
+    const modelBytes = await findFile('model.safetensors')?.arrayBuffer()
+    const model = modelBytes && readSafetensors(new Uint8Array(modelBytes))
+    await importRun(findFile('metrics.jsonl') ?? files[0], model?.weights)
+  } catch (error) {
+    addToLog('error', pastRunTexts.storedRuns.notImported(files[0].name, getErrorMessage(error)))
+  }
+}
+
+async function unpackFiles(archive: File): Promise<File[]> {
+  const files: File[] = []
+  for await (const entry of unpackZip(archive.name, archive))
+    files.push(new File([await entry.read()], entry.path, { lastModified: archive.lastModified }))
+  return files
+}
+
+/**
  * Stores the run of a metrics file, unless it is stored already, and shows it as a recording.
  * Errors are logged for the user.
  */
-export async function importRun(file: File): Promise<void> {
+export async function importRun(file: File, weights?: Float32Array): Promise<void> {
   try {
     const metricsFile = await openWithProgress(file.name, (readOptions) =>
       readMetrics(file, readOptions),
@@ -105,11 +136,15 @@ export async function importRun(file: File): Promise<void> {
     const storedPredictions = storedRun ? await loadInsight(storedRun) : null
     if (isTruncated) addToLog('warning', pastRunTexts.storedRuns.cutOff(file.name))
     // Compressing a long run for storage takes seconds, so the recording opens before that is done.
-    const pendingStore = storedRun ? null : storeRun(run, metrics, null)
+    const models =
+      weights &&
+      ({ type: 'models', rank: 0, step: metrics.maxStep, own: weights, averaged: weights } as const)
+    const pendingStore = storedRun ? null : storeRun(run, metrics, null, models)
     try {
       openAndPlayReplay(run, metrics, storedPredictions)
     } finally {
       await pendingStore
+      await addStoredModels(run.id)
       addToLog('info', pastRunTexts.storedRuns.imported(run.name))
     }
   } catch (error) {
@@ -130,6 +165,7 @@ export function importSettings(fileName: string, json: unknown): boolean {
     typeof json === 'object' && json !== null ? json : {}
   if (String(content.schema).startsWith('tabswarm/sweep'))
     throw new Error(pastRunTexts.storedRuns.isSweep)
+  if ('traceEvents' in content) throw new Error(pastRunTexts.storedRuns.isTrace)
   const isSummary = String(content.schema).startsWith('tabswarm/summary/')
   const isConfig = ['dataset', 'algorithm', 'recipe'].some((key) => key in content)
   if (!isSummary && !isConfig) return false

@@ -13,10 +13,11 @@ export const pastRunTexts = {
     import: 'Open run…',
     sweep: 'Results of a sweep',
     importHint:
-      'Opens a file from “Save checkpoint” to continue that run, a metrics.jsonl file to replay it, a config.json or summary.json for its settings, a lesson, a record, or what a student has handed in. You can also drop the file onto the page',
+      'Opens a file from “Save checkpoint” to continue that run, “Everything (.zip)” or a metrics.jsonl file to replay it, a model, a config.json or summary.json for its settings, a lesson, a record, or what a student has handed in. You can also drop the file onto the page',
     tookSettings: (file: string) =>
       `The settings of ${file} are in the form. Start repeats that run; its metrics.jsonl has the curves.`,
     isSweep: 'these are the results of a sweep. Open them under Runs, “Results of a sweep”',
+    isTrace: 'this trace is for ui.perfetto.dev. To open its run, take “Everything (.zip)”',
     loading: 'Reading the list…',
     opening: (name: string) => `Opening ${name}…`,
     cancel: 'Cancel',
@@ -31,7 +32,7 @@ export const pastRunTexts = {
       when: 'Ended',
       workers: 'Workers',
       accuracy: 'Result',
-      sent: 'MB uploaded per worker',
+      sent: 'Upload per worker',
       actions: 'Actions',
     },
     accuracyHint:
@@ -58,7 +59,8 @@ export const pastRunTexts = {
     imported: (name: string) => `Opened “${name}” and added it to the runs in this browser.`,
     cutOff: (file: string) =>
       `The last line of ${file} is incomplete and was skipped. The program that wrote it was probably interrupted.`,
-    notMetrics: (file: string) => `${file} is not a recorded run. Choose a metrics.jsonl file.`,
+    notMetrics: (file: string) =>
+      `${file} is not a recorded run. Choose a metrics.jsonl file, or “Everything (.zip)”.`,
     notImported: (file: string, reason: string) => `${file}: ${reason}`,
   },
   checkpoint: {

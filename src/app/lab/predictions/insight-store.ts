@@ -22,6 +22,7 @@ import {
   type RecordedInsight,
   type TextSample,
 } from '../../record/predictions/recorded-insight.ts'
+import { useStoredRuns } from '../past-runs/stored-runs.ts'
 import { reportActivity } from '../status-actions.ts'
 import { useLab } from '../store.ts'
 
@@ -162,12 +163,16 @@ export function useTrainedModel(
   const storedModels = useLab(({ replay }) =>
     replay?.storedRun.id === run?.id ? replay?.models : undefined,
   )
+  const storedRun = useStoredRuns(({ runs }) => runs?.find(({ id }) => id === run?.id))
   const models = liveModels ?? storedModels
   if (!run || !models) return null
   const { own: localWeights, averaged: averagedWeights, rank } = models
   return {
     trained: buildShownModel(run, isPersonalized(run.config) ? localWeights : averagedWeights),
     rank,
-    name: buildRunFileName(formatRunTitle(run.config), Date.now()),
+    name: buildRunFileName(
+      storedRun?.name ?? formatRunTitle(run.config),
+      storedRun?.endedAtMs ?? Date.now(),
+    ),
   }
 }

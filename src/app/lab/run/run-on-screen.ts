@@ -28,8 +28,9 @@ import {
 } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { compareWithNext } from '../past-runs/compare.ts'
+import { compareWithNext, endComparison } from '../past-runs/compare.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
+import { useStoredRuns } from '../past-runs/stored-runs.ts'
 import { addInsight } from '../predictions/insight-store.ts'
 import { findProtectedActivity } from '../room/home.ts'
 import { reuseIfEqual } from '../room/room-view.ts'
@@ -117,6 +118,20 @@ export function syncRunToStore(
   coordinator.onHistory((events) => {
     // Without its run on screen, the charts would label a history by the form's settings.
     if (isShowingRoomRun() && findRoomRun(coordinator)) addHistory(events)
+  })
+  // A run that any tab renames or deletes changes on this screen too.
+  useStoredRuns.subscribe(({ runs, trash }, previous) => {
+    for (const { id } of trash) {
+      if (previous.trash.some((run) => run.id === id)) continue
+      endComparison(id)
+      if (useLab.getState().replay?.storedRun.id === id) leaveReplay()
+      if (coordinator.getState().run?.id === id) coordinator.forgetEndedRun()
+      if (simulation.getState()?.id === id) simulation.forget()
+    }
+    const { replay } = useLab.getState()
+    const name = runs?.find(({ id }) => id === replay?.storedRun.id)?.name
+    if (replay && name && name !== replay.storedRun.name)
+      useLab.setState({ replay: { ...replay, storedRun: { ...replay.storedRun, name } } })
   })
 }
 

@@ -80,3 +80,6 @@ export const consensusChart: Chart = {
       : 'All models are equal after each round, because this algorithm averages over all workers.'
   },
 }
+
+export const formatConsensusDistance = (distance: number): string =>
+  isExactConsensus(distance) ? '0, within rounding' : formatNumber(distance)

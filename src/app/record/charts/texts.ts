@@ -78,7 +78,6 @@ export const chartTexts = {
     switch: { true: 'on', false: 'off' },
   },
   epsilon: (unit: string) => `Privacy loss per ${unit} (ε)`,
-  exactConsensus: '0, within rounding',
   spectralGap: 'spectral gap',
   /** replaces the spectral gap for a time-varying topology */
   meanGap: 'mean gap',

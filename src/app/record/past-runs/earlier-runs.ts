@@ -58,10 +58,13 @@ export interface EarlierRun {
   isPinned: boolean
   /** whether a worker came or left during the run */
   workersChanged: boolean
-  /** Whether its test results are the mean of its local models, for lack of the averaged model's. */
-  showsLocalModels: boolean
   /** by the name of the chart */
   curves: ReadonlyMap<string, SummaryPoint[]>
+  /**
+   * The results of an averaged model that was seldom tested. The test results in `curves` are then
+   * the mean of the local models.
+   */
+  averagedDots: EarlierRun['curves']
 }
 
 /** The maximum number of runs that can be compared with the one on screen. */
@@ -118,18 +121,27 @@ const createEarlierRun = (
   lineStyle,
   isPinned,
   workersChanged: metrics.workersChanged,
-  showsLocalModels: lacksAveragedCurve(metrics),
-  curves: buildSummaryCurves(metrics, config),
+  ...(lacksAveragedCurve(metrics)
+    ? {
+        curves: buildCurves(metrics, config, (key) => (key === 'averaged' ? 'mean' : key)),
+        averagedDots: buildCurves(metrics, config, (key) => (key === 'averaged' ? key : undefined)),
+      }
+    : { curves: buildCurves(metrics, config, (key) => key), averagedDots: new Map() }),
 })
 
-function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
+/** @param chooseKey gets the key of a chart's summary line, and returns that of the line to keep */
+function buildCurves(
+  metrics: MetricsStore,
+  config: RunConfig,
+  chooseKey: (summaryKey?: string) => string | undefined,
+): EarlierRun['curves'] {
   const isCrossDevice = usesClientSampling(config)
   const run = { config, workerCount: config.workers, parameters: null }
   const mayBePersonalized = !isCrossDevice
   const curves = listCharts(getTask(config), isCrossDevice, mayBePersonalized).flatMap(
     ({ name, buildRows, summaryKey: usualKey }): [string, SummaryPoint[]][] => {
-      if (usualKey === undefined) return []
-      const summaryKey = usualKey === 'averaged' && lacksAveragedCurve(metrics) ? 'mean' : usualKey
+      const summaryKey = chooseKey(usualKey)
+      if (summaryKey === undefined) return []
       const rowsByAxis = mapKeysTo(xAxes, (axis) => buildRows(metrics, axis, 'off', run))
       const rowsBySmoothing = mapKeysTo(smoothings, (smoothing) =>
         buildRows(metrics, 'steps', smoothing, run),
@@ -156,7 +168,7 @@ const mapKeysTo = <K extends string, V>(keys: readonly K[], getValue: (key: K) =
   Object.fromEntries(keys.map((key) => [key, getValue(key)])) as Record<K, V>
 
 /** A compared run with the name that the charts show. */
-export interface NamedRun extends Pick<EarlierRun, 'id' | 'lineStyle' | 'curves'> {
+export interface NamedRun extends Pick<EarlierRun, 'id' | 'lineStyle' | 'curves' | 'averagedDots'> {
   name: string
 }
 
@@ -189,11 +201,12 @@ export function nameComparedRuns(
     })),
   )
   return {
-    earlier: drawnRuns.map(({ id, lineStyle, curves, showsLocalModels }, i) => ({
+    earlier: drawnRuns.map(({ id, lineStyle, curves, averagedDots }, i) => ({
       id,
       lineStyle,
       curves,
-      name: showsLocalModels ? `${names[i]} (mean of local models)` : names[i],
+      averagedDots,
+      name: averagedDots.size > 0 ? `${names[i]} (mean of local models)` : names[i],
     })),
     currentName: names[drawnRuns.length],
   }

@@ -5,31 +5,25 @@ import {
   usesClientSampling,
 } from '../../../engine/index.ts'
 import { hasValue, type LineChart } from '../../../library/index.ts'
+import type { ShownRun } from '../../base/state.ts'
 import { createWorkerLines } from '../charts/chart.ts'
 import { listCharts } from '../charts/index.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type ChartView, describeRunChart } from './run-chart.ts'
-import type { StoredRun } from './stored-run.ts'
 
 /**
  * Builds the charts of a run for export, with the same options as on screen. Empty charts are left
  * out.
  */
 export function buildExportedCharts(
-  { seats: workers, config, parameters }: StoredRun,
+  run: ShownRun,
   metrics: MetricsStore,
   view: ChartView,
 ): LineChart[] {
+  const { workers, config } = run
   const workerLines = createWorkerLines(workers.map(({ name }) => name))
-  const run = { config, parameters, workerCount: workers.length }
   const stepOrRound = getProgressUnit(config)
   return listCharts(getTask(config), usesClientSampling(config), isPersonalized(config))
-    .map((chart) =>
-      describeRunChart(
-        chart,
-        { metrics, run, lines: chart.listLines(workerLines), stepOrRound },
-        view,
-      ),
-    )
+    .map((chart) => describeRunChart(chart, { metrics, run, workerLines, stepOrRound }, view))
     .filter(({ lines }) => lines.some(({ letter, points }) => !letter && points.some(hasValue)))
 }

@@ -25,7 +25,7 @@ const run = toStoredRun(
   {
     id: 'r1',
     config,
-    phase: 'stopped',
+    phase: 'finished',
     workers: ['Ann', 'Bo'].map((name) => ({ id: name, name, lost: false })),
     shards: [
       [3, 1],
@@ -61,7 +61,7 @@ it('reads the file of a run that the command line wrote, without the facts', asy
   expect(toImportedRun(header, metrics, 0)).toMatchObject({
     shards: null,
     parameters: 10,
-    end: 'stopped',
+    end: 'finished',
     seats: [{ name: 'Worker 0' }, {}],
   })
 })

@@ -9,6 +9,7 @@ import {
   countServerBytes,
   createMetricHeader,
   type Evaluation,
+  listRosterChanges,
   type MetricHeader,
   type RunResult,
   type Scores,
@@ -219,7 +220,7 @@ export function toStoredRun(
  * names, their shards and the model's size.
  */
 export function toImportedRun(
-  { run, simulated, config, from, facts }: MetricHeader,
+  { run, simulated, config, from, facts, backends, notes }: MetricHeader,
   metrics: MetricsStore,
   writtenAtMs: number,
 ): StoredRun {
@@ -231,10 +232,11 @@ export function toImportedRun(
   )
   const workers = Array.from({ length: workerCount }, (_, rank) => metrics.workers.get(rank))
   const finishedWorkers = workers.filter((worker) => worker?.finished)
+  const lastWorkerCount = listRosterChanges(metrics.notes).at(-1)?.members ?? config.workers
   return {
     id: run,
     name: formatRunTitle(config),
-    end: finishedWorkers.length >= config.workers ? 'finished' : 'stopped',
+    end: finishedWorkers.length >= lastWorkerCount ? 'finished' : 'stopped',
     message: '',
     endedAtMs: writtenAtMs,
     simulated,
@@ -245,7 +247,8 @@ export function toImportedRun(
       name: facts?.names[rank] ?? `Worker ${rank}`,
       lost: false,
     })),
-    backends: workers.map(() => null),
+    ...(notes && { notes }),
+    backends: workers.map((_, rank) => backends?.[rank] ?? null),
     shards: facts?.shards ?? null,
     parameters: facts?.parameters ?? finishedWorkers[0]?.finished?.parameters ?? null,
     figures: computeRunFigures(metrics, config),
@@ -260,10 +263,12 @@ export function toMetricHeader({
   seats,
   shards,
   parameters,
+  backends,
+  notes,
 }: StoredRun): MetricHeader {
   return {
     ...createMetricHeader(
-      { run: id, simulated, config },
+      { run: id, simulated, config, backends, notes },
       { names: seats.map(({ name }) => name), shards, parameters },
     ),
     ...(from && { from }),

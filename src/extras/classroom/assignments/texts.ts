@@ -89,7 +89,8 @@ export const handInTexts = {
     file: 'File',
     empty:
       'Open the files that students have handed in, or drop them here: one, or all at once. A .zip from your course system will do.',
-    expected: 'expected the page (.html) that a student saves under “Hand in”',
+    expected:
+      'expected the page (.html) that a student saves under “Hand in”. The report of a run is for a browser, and links to the metrics.jsonl that opens here',
     tooLarge: (maxSize: string) =>
       `more than ${maxSize} in one archive; unpack it, and open a part of its files`,
     refused: (file: string, reason: string) => `${file}: ${reason}`,

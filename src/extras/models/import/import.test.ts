@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
+import { readSafetensors, toTrainedModel, writeSafetensors } from '../../../cluster/index.ts'
 import { computeMaxFrameBytes } from '../../../cluster/worker/worker-exchange.ts'
 import { getTargetBackend } from '../../../engine/backends/contract/target.fixture.ts'
 import {
@@ -16,6 +16,7 @@ import {
   stripGraphSteps,
   tryResolveConfig,
 } from '../../../engine/index.ts'
+import { writeOnnx } from '../export/onnx.ts'
 import { OnnxGraph } from '../export/onnx-graph.ts'
 import { writeStateDict } from '../export/state-dict.ts'
 import { caseNames, measureErrorsAgainstPytorch, readCaseTensors } from './cases.fixture.ts'
@@ -331,4 +332,12 @@ describe('files that are refused', () => {
       { numRuns: Number(process.env.TABSWARM_FUZZ_RUNS ?? 200) },
     )
   })
+})
+
+it('says what to take instead of the lab’s own export', async () => {
+  const { config } = resolveConfig({})
+  const file = writeOnnx(toTrainedModel(config, new Float32Array(buildBaseModel(config).size)))
+  await expect(importOnnx(file, { name: 'mine.onnx' })).rejects.toThrow(
+    'Take the .safetensors file',
+  )
 })

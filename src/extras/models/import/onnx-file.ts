@@ -43,6 +43,8 @@ export interface OnnxFile {
   /** The JSON in which tabswarm_export.py has recorded how the model trains, or ''. */
   trainingRecord: string
   producer: string
+  /** The lab's own export lists its classes in the metadata. */
+  hasClassNames: boolean
 }
 
 /** Exporters write dozens of nodes for one attention or GroupNorm. */
@@ -72,6 +74,7 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     signature: '',
     trainingRecord: '',
     producer: '',
+    hasClassNames: false,
   }
   let entryCount = 0
   const countEntries = (addedCount: number) => {
@@ -220,6 +223,7 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     const [key, value] = readKeyValue(reader)
     if (key === SIGNATURE_KEY) file.signature = value
     if (key === 'tabswarm') file.trainingRecord = value
+    if (key === 'classNames') file.hasClassNames = true
   }
 
   const graphFields: FieldReaders = {

@@ -66,6 +66,10 @@ async function parseAndCheckModel(
   if (bytes.length > MAX_ONNX_BYTES)
     throw createImportError(`has ${bytes.length} bytes; allowed: ${MAX_ONNX_BYTES}`)
   const file = readOnnxFile(bytes)
+  if (file.producer === 'tabswarm' && file.hasClassNames)
+    throw createImportError(
+      'is the lab’s export for other programs, and cannot be trained. Take the .safetensors file of its run instead',
+    )
   const input = findModelInput(file)
   const trainingFacts = findTrainingFacts(file)
   if (file.opset < 13)

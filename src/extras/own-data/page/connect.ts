@@ -1,15 +1,25 @@
 import { isEmbedded } from '../../../app/api/base.ts'
-import { loadLastShownRun, loadTrainedModel, type Session, useLab } from '../../../app/api/lab.ts'
+import {
+  loadLastShownRun,
+  loadRecording,
+  loadTrainedModel,
+  openReplay,
+  restorePage,
+  type Session,
+  useLab,
+} from '../../../app/api/lab.ts'
 import { getModelModality, logIgnored } from '../../../engine/index.ts'
 import { getModelRelay } from '../room/model-relay.ts'
 import { isTableModel, type TableModel } from '../tables/findings.ts'
 import { receiveImageModel } from './images/taught-models.ts'
 import { startTeachingSync } from './images/teaching.ts'
 import { offerTabExamples } from './own-examples.ts'
+import { getItemKey } from './stored/item-keys.ts'
 import { receiveTableModel, startTableSync } from './tables/learning.ts'
+import { tableTexts } from './tables/texts.ts'
 import { startOwnTextsSync } from './text/share-own-texts.ts'
 import { startTextSampling } from './text/text-samples.ts'
-import { followTextRuns, openLanguageModel, receiveLanguageModel } from './text/writing-store.ts'
+import { followTextRuns, receiveLanguageModel } from './text/writing-store.ts'
 
 /**
  * Starts the background work for the user's own data: announcing to the room how much this tab has,
@@ -27,20 +37,29 @@ export function connectOwnData({ tab, createBackgroundRun }: Session): void {
     images: receiveImageModel,
     embeddings: receiveImageModel,
     text: receiveLanguageModel,
-    tabular: receiveTableModel,
+    tabular: (model: TableModel) => receiveTableModel(model, tableTexts.origin.room),
   }
   getModelRelay(tab).listen((trainedModel) =>
     receiverByModality[getModelModality(trainedModel).id](trainedModel as TableModel),
   )
-  restoreLastModel().catch(logIgnored('storage', 'restoring the last model'))
+  restoreLastRun().catch(logIgnored('storage', 'restoring the last run'))
 }
 
-/** Shows the model of texts or a table from before a reload. Images are stored with their models. */
-async function restoreLastModel(): Promise<void> {
+/**
+ * Shows the run on texts or tables from before a reload, with its model. Images are stored with
+ * their models, and a table with its results.
+ */
+async function restoreLastRun(): Promise<void> {
   const run = await loadLastShownRun()
-  const isRestored = run?.config.dataset === 'own-texts' || run?.config.dataset === 'own-table'
-  const trainedModel = isRestored && (await loadTrainedModel(run))
-  if (!trainedModel || useLab.getState().run) return
-  if (isTableModel(trainedModel)) receiveTableModel(trainedModel)
-  else openLanguageModel(trainedModel, run.name)
+  if (run?.config.dataset !== 'own-texts' && run?.config.dataset !== 'own-table') return
+  const [{ metrics, insight }, trainedModel] = await Promise.all([
+    loadRecording(run),
+    loadTrainedModel(run),
+  ])
+  const { run: shownRun, screen, view } = useLab.getState()
+  if (shownRun) return
+  openReplay(run, metrics, insight, 'own run')
+  restorePage({ screen, view })
+  if (trainedModel && isTableModel(trainedModel) && !getItemKey('table'))
+    receiveTableModel(trainedModel, tableTexts.origin.run(run.name))
 }

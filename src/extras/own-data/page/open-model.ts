@@ -14,6 +14,7 @@ import { isTableModel } from '../tables/findings.ts'
 import { openTaughtModel } from './images/taught-models.ts'
 import { teachTexts } from './images/texts.ts'
 import { receiveTableModel } from './tables/learning.ts'
+import { tableTexts } from './tables/texts.ts'
 import { writingTexts } from './text/texts.ts'
 import { openLanguageModel } from './text/writing-store.ts'
 
@@ -33,7 +34,7 @@ export async function openModelFile(file: File, tab: Tab): Promise<void> {
 
 async function showModel(trainedModel: TrainedModel, name: string, tab: Tab): Promise<void> {
   if (isTableModel(trainedModel)) {
-    receiveTableModel(trainedModel)
+    receiveTableModel(trainedModel, tableTexts.origin.file(name))
     return showScreen('table')
   }
   if (isTextModel(trainedModel.model)) {

@@ -27,7 +27,7 @@ export function ChartLines({ lines, frame }: { lines: readonly StyledLine[]; fra
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
       {lines.map((line) => {
-        const outline = toPathData(listBandOutline(line).map(frame.toPixels))
+        const outline = !line.isDots && toPathData(listBandOutline(line).map(frame.toPixels))
         return (
           outline && (
             <path key={line.key} d={outline} fill={line.color} fillOpacity={BAND_OPACITY} />
@@ -42,16 +42,19 @@ export function ChartLines({ lines, frame }: { lines: readonly StyledLine[]; fra
           strokeOpacity={RAW_LINE_OPACITY}
         />
       ))}
-      {lines.map(({ key, color, width, dash, faint }, i) => (
-        <path
-          key={key}
-          d={toPathData(pixelsByLine[i])}
-          stroke={color}
-          strokeWidth={width}
-          strokeDasharray={dash}
-          strokeOpacity={faint ? 0.5 : undefined}
-        />
-      ))}
+      {lines.map(
+        ({ key, color, width, dash, faint, isDots }, i) =>
+          !isDots && (
+            <path
+              key={key}
+              d={toPathData(pixelsByLine[i])}
+              stroke={color}
+              strokeWidth={width}
+              strokeDasharray={dash}
+              strokeOpacity={faint ? 0.5 : undefined}
+            />
+          ),
+      )}
       {lines.map((line, i) => (
         <Symbols key={line.key} line={line} pixels={pixelsByLine[i].filter(isDrawn)} />
       ))}
@@ -80,7 +83,10 @@ function cutAtTop(points: PixelPoint[], frame: ChartFrame): PixelPoint[] {
  * gets a dot if it has only one value, because a path with one point is invisible.
  */
 function Symbols({ line, pixels }: { line: StyledLine; pixels: PixelPoint[] }) {
-  const { rank, letter, color } = line
+  const { rank, letter, color, isDots } = line
+  const dots = () =>
+    pixels.map(([x, y]) => <circle key={`${x} ${y}`} cx={x} cy={y} r={4} fill={color} />)
+  if (isDots) return dots()
   if (rank !== undefined) {
     const hasMarker = createMarkerFilter(pixels.length, rank)
     const points = pixels.filter((_, i) => hasMarker(i))
@@ -102,5 +108,5 @@ function Symbols({ line, pixels }: { line: StyledLine; pixels: PixelPoint[] }) {
       </text>
     )
   }
-  return pixels.length === 1 && <circle cx={pixels[0][0]} cy={pixels[0][1]} r={3} fill={color} />
+  return pixels.length === 1 && dots()
 }

@@ -4,7 +4,7 @@ import { hasValue, type LineChart } from '../../../../library/index.ts'
 import { WorkerMarkers } from '../../../base/widgets/Marker.tsx'
 import { computePlotArea } from './Axes.tsx'
 import { computeFrame } from './frame.ts'
-import { listStyledLines } from './line-style.tsx'
+import { LineSample, listStyledLines } from './line-style.tsx'
 import { Plot } from './Plot.tsx'
 
 /*
@@ -117,7 +117,7 @@ function layOutLegend(chart: LineChart) {
   let x = 0
   let legendRow = 0
   const entryElements = entries.map((line) => {
-    const { key, rank, letter, color, width, dash } = line
+    const { key, rank, letter } = line
     const name = letter ? `${letter}: ${line.name}` : line.name
     const shortName = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name
     const entryWidth = LEGEND_TEXT_X + shortName.length * CHARACTER_WIDTH + LEGEND_ENTRY_GAP
@@ -130,7 +130,9 @@ function layOutLegend(chart: LineChart) {
     return (
       <g key={key} transform={transform}>
         {rank === undefined ? (
-          <line x2={20} stroke={color} strokeWidth={width} strokeDasharray={dash} />
+          <g transform="translate(0 -4)">
+            <LineSample line={line} length={20} />
+          </g>
         ) : (
           <WorkerMarkers rank={rank} points={[[10, 0]]} scale={0.72} />
         )}

@@ -23,13 +23,17 @@ export const isAggregate = ({ rank, letter }: ChartLine): boolean =>
 
 /** A short piece of a line, for a legend. */
 export const LineSample = ({
-  line: { color, width, dash },
+  line: { color, width, dash, isDots },
   length = 18,
 }: {
-  line: Pick<StyledLine, 'color' | 'width' | 'dash'>
+  line: Pick<StyledLine, 'color' | 'width' | 'dash' | 'isDots'>
   length?: number
 }) => (
   <svg width={length} height="8" aria-hidden="true">
-    <path d={`M0 4H${length}`} stroke={color} strokeWidth={width} strokeDasharray={dash} />
+    {isDots ? (
+      <circle cx={length / 2} cy={4} r={4} fill={color} />
+    ) : (
+      <path d={`M0 4H${length}`} stroke={color} strokeWidth={width} strokeDasharray={dash} />
+    )}
   </svg>
 )

@@ -5,6 +5,7 @@ import { buildExportedCharts } from '../../../../app/record/past-runs/exported-c
 import {
   type StoredRun,
   toMetricHeader,
+  toReplayedRun,
   toStoredRun,
 } from '../../../../app/record/past-runs/stored-run.ts'
 import { formatMetricLines } from '../../../../cluster/index.ts'
@@ -48,7 +49,7 @@ const run: StoredRun = {
   ),
   name: EVIL,
 }
-const pictures = buildExportedCharts(run, metrics, {
+const pictures = buildExportedCharts(toReplayedRun(run), metrics, {
   axis: 'steps',
   smoothing: 'strong',
   earlier: [],

@@ -15,10 +15,11 @@ export function RunFacts({
 }) {
   const run = useLab((state) => state.run)
   const tabs = useLab(({ room }) => room.tabs)
+  const isChosenRecording = useLab(({ replay }) => replay?.isAutoOpened === false)
   if (run?.config.dataset !== dataset || run.phase === 'failed') return null
   const devices = listDevices(tabs.filter(({ device }) => device))
   const isUnderWay: boolean = isActive(run)
-  const title = isUnderWay || run.phase === 'replay' ? 'This run' : 'Last run'
+  const title = isUnderWay || isChosenRecording ? 'This run' : 'Last run'
   return (
     <Stack component="section" gap={4} className={className} aria-label={title}>
       <h3>{title}</h3>

@@ -7,7 +7,7 @@
 import { Group, Progress, Stack } from '@mantine/core'
 import { useEffect, useRef } from 'react'
 import { formatCount, formatPercent } from '../../../../app/api/base.ts'
-import { showScreen, useLab } from '../../../../app/api/lab.ts'
+import { getShownOutcome, showScreen, useLab } from '../../../../app/api/lab.ts'
 import {
   findLatestResult,
   formatRunEpsilon,
@@ -82,8 +82,9 @@ const MAX_RECALLS = 10
 
 /** The metrics over the test rows of all workers, at the end of the run. */
 function Metrics() {
-  const config = useLab(({ run }) =>
-    run?.phase === 'finished' && run.config.table ? run.config : null,
+  const runId = useTableResults((state) => state.runId)
+  const config = useLab((state) =>
+    getShownOutcome(state) === 'finished' && state.run?.id === runId ? state.run?.config : null,
   )
   const metrics = useLab((state) => state.metrics)
   // The metrics are changed in place, so their version triggers the rendering.

@@ -34,7 +34,7 @@ const MAX_CLASSES_SHOWN = 5
 /** A form for one row, with the model's prediction, and buttons that save the model. */
 export function TryRow({ trained: trainedModel }: { trained: TableModel }) {
   const { layout } = trainedModel
-  const findings = useTableResults((state) => state.findings)
+  const { findings, origin } = useTableResults()
   const [cells, setCells] = useState<ReadonlyMap<string, string>>(new Map())
   const [showsAllColumns, setShowsAllColumns] = useState(false)
   const { row, problems } = useMemo(() => parseFormRow(layout, cells), [layout, cells])
@@ -49,7 +49,7 @@ export function TryRow({ trained: trainedModel }: { trained: TableModel }) {
       : layout.columns
   const fileName = buildRunFileName(layout.label.name, Date.now())
   return (
-    <Card title={tryRowTexts.title} help={tryRowTexts.help} gap={10}>
+    <Card title={tryRowTexts.title} unit={origin} help={tryRowTexts.help} gap={10}>
       <section className="table-answer" aria-label={tryRowTexts.answer(layout.label.name)}>
         <h3>{tryRowTexts.answer(layout.label.name)}</h3>
         <Prediction prediction={problems.size > 0 ? null : prediction} trained={trainedModel} />

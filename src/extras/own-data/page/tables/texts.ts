@@ -156,6 +156,13 @@ export const tableTexts = {
     toDashboard: 'See what it cost in bytes, or try another method, on the dashboard',
   },
 
+  /** where a model comes from */
+  origin: {
+    tables: (names: string) => `trained on ${names}`,
+    room: 'trained on the tables of this room’s last run',
+    run: (name: string) => `from the run ${quoteName(name)}`,
+    file: (name: string) => `from ${isolateBidi(name)}`,
+  },
   tryRow: {
     title: 'Try a new row',
     help: 'An empty field counts as missing.',

@@ -46,7 +46,7 @@ export default function Writing() {
   const { metrics } = useLiveMetrics(selectEvaluationCount)
   // For the next run, people can add more of their own texts.
   const isCollectingTexts = useLab(
-    ({ run, draft }) => draft.dataset === 'own-texts' && run?.phase !== 'replay' && !isActive(run),
+    ({ run, draft }) => draft.dataset === 'own-texts' && !isActive(run),
   )
   if (!run)
     return (
