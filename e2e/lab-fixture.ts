@@ -100,7 +100,7 @@ export class Tab {
 
   /** Downloads the current run, so that it can continue later. */
   async saveRun(file: string): Promise<void> {
-    await openMoreExports(this.page)
+    await this.page.getByRole('button', { name: 'Export', exact: true }).click()
     const [saved] = await Promise.all([
       this.page.waitForEvent('download'),
       this.page.getByText('Save checkpoint').click(),
@@ -210,7 +210,7 @@ async function openMore(
  * Without this, the page would show the example for first visitors, and simulate its first run.
  * Only one test is about that.
  */
-function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
+export function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
   return context.addInitScript(() => {
     if (location.protocol !== 'about:' && window === top)
       localStorage.setItem('tabswarm-has-trained', 'true')
@@ -220,7 +220,7 @@ function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
 /**
  * Pages measure their speed again after every change of the form. They wait for this lock first.
  */
-function preventPaceMeasurement(context: BrowserContext): Promise<unknown> {
+export function preventPaceMeasurement(context: BrowserContext): Promise<unknown> {
   return context.addInitScript(() => {
     navigator.locks?.request('tabswarm pace', () => new Promise(() => {})).catch(() => {})
   })

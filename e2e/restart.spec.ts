@@ -2,15 +2,11 @@
  * Real browsers with a profile on disk, which are killed or closed in the middle of a run in tabs.
  */
 
-import { type BrowserContext, chromium } from '@playwright/test'
-import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
-import type { StoredRun } from '../src/app/record/past-runs/stored-run.ts'
-import { openTabs } from '../src/cli/tabs/pages.ts'
 import { TabCluster } from '../src/cli/tabs/tab-cluster.ts'
-import { listWholeSteps } from '../src/cluster/index.ts'
 import { CONFIG_VERSION, type RunConfigInput, resolveConfig } from '../src/engine/index.ts'
 import { inNode } from './in-node.ts'
 import { entriesIn, expect, findPrimaryButtons, Tab, test } from './lab-fixture.ts'
+import { ProfileBrowser } from './profile-browser.ts'
 
 const block = [{ op: 'conv', out: 8, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
 /**
@@ -31,77 +27,48 @@ const settings = {
   backend: 'simd',
 } as RunConfigInput
 
-let context: BrowserContext
-test.afterEach(() => context?.close())
+let browser: ProfileBrowser | undefined
+test.afterEach(() => browser?.close())
 
-/** Opens the browser with this test's profile. Only the last tab draws, and it is not the host. */
-async function openBrowser(url: string, count: number): Promise<Tab[]> {
-  context = await chromium.launchPersistentContext(test.info().outputPath('profile'), {
-    executablePath: findChromium() ?? undefined,
-    args: chromiumFlags,
-  })
-  const address = `${url}?simulated=false`
-  const beside =
-    count > 1 ? await openTabs(context, address, { count: count - 1, drawnCount: 0 }) : []
-  const pages = await openTabs(context, address, { count: 1, drawnCount: 1, existingPages: beside })
-  await pages[count - 1].bringToFront()
-  return pages.map((page) => new Tab(page))
-}
+const countRuns = async ({ page }: Tab) => (await entriesIn(page, 'tabswarm', 'runs')).length
 
-async function killBrowser(): Promise<void> {
-  const session = await context.browser()?.newBrowserCDPSession()
-  const { processInfo = [] } = (await session?.send('SystemInfo.getProcessInfo')) ?? {}
-  const closed = context.waitForEvent('close')
-  for (const { id, type } of processInfo) if (type === 'browser') process.kill(id, 'SIGKILL')
-  await closed
-}
-
-/** Waits until a run is stored with a whole checkpoint after this step, and returns its step. */
-async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<number> {
-  const findStep = async () => {
-    const states = (await entriesIn(page, 'tabswarm', 'checkpointParts')) as { steps: number }[]
-    const runs = (await entriesIn(page, 'tabswarm', 'runs')) as StoredRun[]
-    const runId = await page.evaluate(() => window.lab.state().run?.id)
-    const coveredStep = Math.min(
-      ...(runs.find(({ id }) => id === runId)?.coverage?.lastSteps ?? [0]),
-    )
-    const parts = states.map(({ steps: step }, worker) => ({ step, worker }))
-    return Math.max(0, ...listWholeSteps(parts, 2).filter((step) => step <= coveredStep))
-  }
-  await expect.poll(findStep, { timeout: 120_000 }).toBeGreaterThan(afterStep)
-  return findStep()
-}
-
-test('a run survives two kills of its browser with the same hash, and its model survives a reload @slow', async ({
+test('a run survives a kill of its browser and two stops with the same hash, and its model survives a reload @slow', async ({
   server,
 }) => {
   const findOffer = ({ page }: Tab) => page.getByRole('region', { name: 'Interrupted run' })
-  const [firstHost] = await openBrowser(server.url, 2)
-  await firstHost.slowDown(500)
+  const stopAfter = async (tab: Tab, step: number) => {
+    await tab.waitForPhase('running')
+    await tab.waitForStep(step)
+    await tab.call('stop')
+    await tab.waitForPhase('stopped')
+    const lastStep = (await tab.state()).run?.step ?? 0
+    await expect(findOffer(tab)).toContainText(`Continue from step ${lastStep} of 300?`)
+    return lastStep
+  }
+  browser = new ProfileBrowser(server.url)
+  await browser.launch()
+  const [firstHost] = [await browser.openTab(), await browser.openTab()]
+  await expect.poll(() => firstHost.memberCount()).toBe(2)
+  await firstHost.slowDown(200)
   await firstHost.start(settings)
-  await firstHost.waitForStep(1)
-  const firstStep = await waitForCheckpoint(firstHost, 0)
-  await killBrowser()
+  await expect.poll(() => entriesIn(firstHost.page, 'tabswarm', 'checkpointParts')).toHaveLength(2)
+  await expect.poll(() => countRuns(firstHost)).toBe(1)
+  await browser.kill()
 
-  const [host] = await openBrowser(server.url, 1)
-  await host.slowDown(500)
-  await expect(findOffer(host)).toContainText(`Continue from step ${firstStep} of 300?`)
+  await browser.launch()
+  const host = await browser.openTab()
+  await host.slowDown(200)
   await expect(findPrimaryButtons(host.page)).toHaveText(['Open 1 more tab and continue'])
-  const opened = context.waitForEvent('page')
+  const opened = browser.context.waitForEvent('page')
   await findPrimaryButtons(host.page).click()
-  const other = new Tab(await opened)
-  const secondStep = await waitForCheckpoint(host, firstStep)
-  await expect.poll(() => entriesIn(host.page, 'tabswarm', 'runs')).toHaveLength(1)
-  expect((await other.state()).run).toMatchObject({ simulated: false, workers: 2 })
-  expect(await other.metrics()).toContainEqual(expect.objectContaining({ type: 'step', step: 1 }))
-  await killBrowser()
-
-  const [hidden, alone] = await openBrowser(server.url, 2)
+  const alone = new Tab(await opened)
+  const firstStep = await stopAfter(alone, 10)
   await expect(findPrimaryButtons(alone.page)).toHaveText(['Continue'])
-  await hidden.page.close()
-  await expect(findOffer(alone)).toContainText(
-    `step ${secondStep} of 300? It needs 2 tabs, and this room has 1.`,
-  )
+  await findPrimaryButtons(alone.page).click()
+  await stopAfter(alone, firstStep + 5)
+  expect(await countRuns(alone)).toBe(1)
+  await host.page.close()
+  await expect(findOffer(alone)).toContainText('It had 2 tabs, and this room has 1.')
   await findOffer(alone).getByRole('button', { name: 'Continue simulated' }).click()
   await alone.waitForPhase('finished')
   const summary = await alone.summary()
@@ -124,7 +91,7 @@ test('a run survives two kills of its browser with the same hash, and its model 
   expect(await entriesIn(page, 'tabswarm', 'checkpointParts')).toEqual([])
 })
 
-test('a script’s run survives crashed tabs before and after its first checkpoint, with the same hash @slow', async ({
+test('a script’s run survives the crashes of a tab and of its host, with the same hash @slow', async ({
   browser,
   server,
 }) => {
@@ -152,11 +119,13 @@ test('a script’s run survives crashed tabs before and after its first checkpoi
       },
     })
     const disturb = async () => {
-      await getTab(0).waitForStep(1)
+      await expect
+        .poll(() => entriesIn(getTab(0).page, 'tabswarm', 'checkpointParts'))
+        .toHaveLength(2)
+      await expect.poll(() => countRuns(getTab(0))).toBe(1)
       await crash(getTab(1))
       await expect.poll(() => recoveries, { timeout: 120_000 }).toBe(1)
-      const step = await waitForCheckpoint(getTab(0), 0)
-      await getTab(0).waitForStep(step + 3)
+      await getTab(0).waitForStep(steps.length + 3)
       await crash(getTab(0))
     }
     const [{ summary }] = await Promise.all([training, disturb()])
@@ -166,7 +135,7 @@ test('a script’s run survives crashed tabs before and after its first checkpoi
       parametersSha256: undisturbed.parametersSha256,
       sentBytes: { payload: undisturbed.sentBytes.payload },
       warnings: [
-        expect.stringMatching(/from its start/),
+        expect.stringMatching(/from its checkpoint at step \d+/),
         expect.stringMatching(/from its checkpoint at step \d+/),
       ],
     })

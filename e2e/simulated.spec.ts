@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
-import type { LabAutomation } from '../src/cluster/index.ts'
 import { inNode } from './in-node.ts'
 import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
@@ -238,43 +237,6 @@ async function seesWhereTheTimeGoes(page: Page): Promise<void> {
     page.getByRole('group', { name: /^Gradient dissimilarity at step 300: gradients/ }),
   ).toBeVisible()
 }
-
-test('a stopped run keeps its checkpoint, also in the trash, until that is discarded', async ({
-  openTabs,
-}) => {
-  const [tab] = await openTabs(1)
-  const { page } = tab
-  await tab.start({ ...quickRun, workers: 3, steps: 5_000, evaluateEvery: 0 }, { simulated: true })
-  await tab.waitForStep(5)
-  await tab.call('pause')
-  await tab.waitForPhase('paused')
-  await isKept(page)
-  await tab.call('stop')
-  const offer = page.getByRole('region', { name: 'Interrupted run' })
-  await offer.getByRole('button', { name: 'Continue' }).click()
-  await tab.waitForPhase('running')
-  await tab.call('stop')
-  await expect(offer).toBeVisible()
-  await page.reload()
-  await offer.getByRole('button', { name: 'Continue' }).click()
-  await page.evaluate(async () => {
-    const { lab } = globalThis as unknown as { lab: LabAutomation }
-    while (lab.state().run?.phase !== 'preparing')
-      await new Promise((resolve) => setTimeout(resolve))
-    lab.stop()
-  })
-  await tab.waitForPhase('stopped')
-  await page.getByRole('tab', { name: 'Runs' }).click()
-  await page.getByRole('button', { name: /^Delete “/ }).click()
-  await expect(offer).toHaveCount(0)
-  await page.getByRole('button', { name: 'Undo' }).click()
-  await expect(page.locator('.run-facts')).toHaveText(/stopped.*checkpoint kept/)
-  await offer.getByRole('button', { name: 'Discard' }).click()
-  await expect.poll(() => entriesIn(page, 'tabswarm', 'checkpointFiles')).toEqual([])
-  await page.reload()
-  await expect(page.getByRole('region', { name: 'Recording' })).toBeVisible()
-  await expect(offer).toHaveCount(0)
-})
 
 test('a browser without WebRTC says that it is alone, and trains simulated workers; one with a full disk says that it cannot keep the run', async ({
   page,

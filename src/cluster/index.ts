@@ -9,12 +9,12 @@ export {
   unpackWorker,
   writeCheckpoint,
 } from './checkpoint/checkpoint.ts'
-export { type CheckpointStore, isCheckpointSuperseded } from './checkpoint/checkpoint-store.ts'
 export { type CheckpointSink, yieldWithHookBeforeLast } from './checkpoint/checkpointing.ts'
 export {
   type CheckpointPart,
-  explainNoCheckpoints,
-  listWholeSteps,
+  type FindOwnState,
+  hasAllLocalParts,
+  isStepSuperseded,
   type StoreCheckpointPart,
   type WorkerCheckpoint,
 } from './checkpoint/common-checkpoints.ts'
@@ -47,7 +47,6 @@ export {
   type WorkerOfRun,
 } from './coordinator/run.ts'
 export {
-  hasOriginalWorkers,
   listTrainingTabs,
   sortByAssignment,
 } from './coordinator/workers.ts'
@@ -91,6 +90,7 @@ export { PaceMeter } from './limits/pace-meter.ts'
 export { countTrainedExamples } from './limits/run-work.ts'
 export { estimateLastEvaluation, estimateSecondsLeft } from './limits/time-left.ts'
 export {
+  averageStates,
   buildImportedModel,
   countImportedWeights,
   createWorkersFromModel,

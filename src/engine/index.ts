@@ -585,6 +585,7 @@ export {
   hasPublicNoise,
   type PrivacyBudget,
 } from './trainer/privacy-budget.ts'
+export { keepOnlyModel } from './trainer/saving.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export {
   lacksLocalResults,

@@ -26,7 +26,7 @@ export {
 export type { PageState } from '../lab/page-state.ts'
 export { waitUntilRunsStored } from '../lab/past-runs/auto-store.ts'
 export { compareOnlyRuns } from '../lab/past-runs/compare.ts'
-export { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
+export { canSimulate, listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 export { getShownOutcome, leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 export { importSettings } from '../lab/past-runs/run-files.ts'
 export { SavedItems } from '../lab/past-runs/saved-items.ts'

@@ -29,12 +29,13 @@ export async function getLockManager(): Promise<LockManager | null> {
 export async function takeLock(
   name: string,
   mode: LockMode = 'exclusive',
+  patienceMs = RELOAD_GRACE_MS,
 ): Promise<(() => void) | null> {
   const locks = await getLockManager()
   if (!locks) return () => {}
   // This polls instead of making one request with a timeout. On a busy page, such a request can be
   // granted and aborted at the same time, so that a free lock seems taken.
-  const deadlineMs = performance.now() + RELOAD_GRACE_MS
+  const deadlineMs = performance.now() + patienceMs
   for (;;) {
     const isLastTry = performance.now() >= deadlineMs
     const release = await takeIfFree(locks, name, mode)
@@ -64,8 +65,8 @@ function takeIfFree(
 const toRunLockName = (runId: string) => `tabswarm-run ${runId}`
 
 /** Takes the lock of a run whose workers are all simulated in this tab. See `takeLock`. */
-export const takeRunLock = (runId: string): Promise<(() => void) | null> =>
-  takeLock(toRunLockName(runId))
+export const takeRunLock = (runId: string, patienceMs?: number): Promise<(() => void) | null> =>
+  takeLock(toRunLockName(runId), 'exclusive', patienceMs)
 
 /**
  * Queues for the lock of a run that several tabs of this browser may train together. The lock is

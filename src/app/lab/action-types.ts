@@ -49,13 +49,14 @@ export interface RunActions {
   resume(): void
   /** Trains to the end of the next round, and pauses. */
   stepRound(): void
+  /** Stops at the end of the round, which is stored. A second call stops at once. */
   stop(): void
   /** Downloads a checkpoint of the run under way. */
   saveRun(): Promise<void>
   /** Continues a run from a checkpoint file. */
   openRun(file: File): Promise<void>
-  /** Continues a run whose pages were closed, with simulated workers. */
-  continueRun(interrupted: InterruptedRun): Promise<void>
+  /** Continues a stored run, by default where it has trained: in the room's tabs, or simulated. */
+  continueRun(interrupted: InterruptedRun, simulated?: boolean): Promise<void>
   /** Clears this tab's charts and resets the form. It stops no run, and can be undone. */
   reset(): void
 }
@@ -93,7 +94,7 @@ export interface LaunchRequest {
    */
   kind: 'new' | 'agreed' | 'continued'
   savedWorkers?: SimulatedWorkerState[]
-  /** the metrics from before the checkpoint, to be sent to all tabs of the room */
+  /** the metrics from before a checkpoint file, to be sent to all tabs of the room */
   earlierEvents?: MetricEvent[]
   /** the user data of each simulated worker */
   userExamples?: Examples[]
@@ -103,12 +104,17 @@ export interface LaunchRequest {
   startInRoom?(): Promise<void>
 }
 
-/** A run whose pages were closed, and that can resume from its checkpoint at `step`. */
+/** A run that has not finished, and that can go on from its checkpoint at `step`. */
 export interface InterruptedRun {
   run: ArchivedRun
   step: number
-  /** The run trained in several tabs. Its checkpoint can resume either in tabs or simulated. */
-  wasInTabs?: boolean
+  wasInTabs: boolean
+  /** the numbers of the workers that trained at that step */
+  members: number[]
+  /** those of them whose states this browser has */
+  stored: number[]
+  /** It has the whole states of all the run's workers, as a checkpoint file needs them. */
+  isWhole: boolean
 }
 
 /** A run of simulated workers in this tab, as extras see it. run/simulated-run.ts implements it. */

@@ -9,7 +9,8 @@ import type { LabActions, LaunchRequest } from './action-types.ts'
 import { isAssignment } from './lessons/schema.ts'
 import { logAndRethrow, logErrors } from './log-errors.ts'
 import { setSimulated } from './page-actions.ts'
-import { continueFromFile, continueInterrupted } from './past-runs/continue-run.ts'
+import { continueInTabs } from './past-runs/continue-in-tabs.ts'
+import { continueFromFile, continueSimulated } from './past-runs/continue-run.ts'
 import { downloadRun } from './past-runs/run-files.ts'
 import { createRoomActions } from './room/room-actions.ts'
 import { checkRunDraft, countTabWorkers } from './run/check-run.ts'
@@ -17,6 +18,7 @@ import { prepareDatasetFiles, waitForDownload } from './run/data-sets.ts'
 import { resetScreen } from './run/reset-screen.ts'
 import { stopSiblingSimulations } from './run/sibling-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
+import { stopRun, waitUntilStopped } from './run/stop-run.ts'
 import { setFaults, setLaunching } from './status-actions.ts'
 import { useLab } from './store.ts'
 import type { PageWorker } from './threads/page-worker.ts'
@@ -45,6 +47,7 @@ export function createActions(
   }
 
   async function requestRun(request: LaunchRequest): Promise<void> {
+    await waitUntilStopped()
     const { config, simulated, savedWorkers, userExamples, startInRoom } =
       await applyExtras(request)
     if (config.dataset) await waitForDownload(config.dataset)
@@ -95,11 +98,15 @@ export function createActions(
     pause: () => logErrors(() => getControlledRun().pause()),
     resume: () => logErrors(() => getControlledRun().resume()),
     stepRound: () => logErrors(() => getControlledRun().stepRound()),
-    stop: () => logErrors(() => getControlledRun().stop()),
+    stop: () => logErrors(() => stopRun(getControlledRun())),
     saveRun: () => logAndRethrow(() => getControlledRun().save(downloadRun)),
     openRun: (file) => logAndRethrow(() => continueFromFile(file, launch)),
-    continueRun: (interruptedRun) =>
-      logAndRethrow(() => continueInterrupted(interruptedRun, simulation, applyExtras)),
+    continueRun: (interrupted, simulated = !interrupted.wasInTabs) =>
+      logAndRethrow(() =>
+        simulated
+          ? continueSimulated(interrupted, simulation, applyExtras)
+          : continueInTabs(interrupted.run, { launch, tab }),
+      ),
     reset: () => resetScreen(tab.coordinator, simulation),
     injectFaults(faults) {
       // Tell the thread before changing the store. In a locked room, the store's change makes

@@ -19,8 +19,10 @@ import { type BackendChoice, listNoteTexts, sleep } from '../../engine/index.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { fillForm, leaveStartPage } from '../lab/page-actions.ts'
-import { continueAsHost } from '../lab/past-runs/continue-in-tabs.ts'
-import { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
+import { continueInTabs } from '../lab/past-runs/continue-in-tabs.ts'
+import { canSimulate } from '../lab/past-runs/interrupted.ts'
+import { loadDatabase } from '../lab/past-runs/open-archive.ts'
+import { loadRecord } from '../lab/past-runs/stored-runs.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRunDraft, countTabWorkers } from '../lab/run/check-run.ts'
 import { explainTabMismatch } from '../lab/run/run-tabs.ts'
@@ -82,12 +84,14 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         leaveStartPage()
       },
       async continueRun(runId) {
-        const interrupted = (await listInterruptedRuns()).find(({ run }) => run.id === runId)
-        if (!interrupted) return null
-        await continueAsHost(interrupted, actions)
+        const run = await loadRecord(runId)
+        const checkpoints = run && (await (await loadDatabase()).checkpoints.listCheckpoints(run))
+        // The tabs that outlived a crash may have stored a later checkpoint, without its worker.
+        const checkpoint = checkpoints?.findLast(canSimulate)
+        if (!checkpoint) return null
+        await continueInTabs(checkpoint.run, actions, checkpoint)
         leaveStartPage()
-        const { run } = tab.coordinator.getState()
-        return run && { runId: run.id, step: interrupted.step }
+        return checkpoint.step
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
       /** Returns the packed state of this tab's own worker. */

@@ -34,12 +34,10 @@ import type { Session } from '../lab/extras.ts'
 import { switchToCifarWhenReady } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { fillForm, setCores } from '../lab/page-actions.ts'
-import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/auto-store.ts'
-import { listenForContinuations } from '../lab/past-runs/continue-in-tabs.ts'
+import { storeRunsAutomatically } from '../lab/past-runs/auto-store.ts'
 import { watchInterruptedRuns } from '../lab/past-runs/interrupted.ts'
-import { watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
+import { onStateStored, watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
 import { watchStoredRuns } from '../lab/past-runs/stored-runs.ts'
-import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { addInsight } from '../lab/predictions/insight-store.ts'
 import { monitorConnections } from '../lab/room/connections.ts'
 import { findHomeRoom, publishActivity, resolveRoom } from '../lab/room/home.ts'
@@ -129,7 +127,6 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   syncClassLesson((lesson) => actions.changePlan({ lesson }))
   forbidFaultsInLockedRoom(actions)
   watchRoomCheckpoints(tab)
-  listenForContinuations(actions)
   return {
     actions,
     tab,
@@ -271,10 +268,7 @@ function handleWorkerEvent(event: WorkerEvent, tab: Tab): void {
   // An insight is a sample image, prediction or model that is only for this page.
   if (event.type === 'insight') return addInsight(event.run, event.insight)
   if (event.type === 'cores') return setCoresInUse(event.count)
-  // `stored` and `unstored` tell whether a checkpoint of the run could be stored.
-  if (event.type === 'stored') return void storeRunUnderWay(event.run, event.step)
-  if (event.type === 'unstored')
-    return addToLog('warning', pastRunTexts.interrupted.roomRunNotStored(event.message))
+  if (event.type === 'stored' || event.type === 'unstored') return onStateStored(event)
   tab.onWorkerEvent(event)
   if (event.type !== 'tick') return
   syncLinksToStore(tab)

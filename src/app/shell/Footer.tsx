@@ -8,6 +8,7 @@ import { isPersonalized } from '../../engine/index.ts'
 import { isActive, isOwnTabHost, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
+import { StoredCheckpointItem, useStoredModel } from '../dashboard/past-runs/stored-exports.tsx'
 import { exportTexts } from '../dashboard/past-runs/texts.ts'
 import { useActions } from '../lab/actions-context.ts'
 import type { Exportable } from '../lab/extras.ts'
@@ -161,32 +162,32 @@ function getRunOnScreen(): Exportable {
   return { run: storedRun ?? toStoredRun(run, metrics, room, Date.now()), metrics }
 }
 
-/**
- * The items of the export menu. Besides its metrics, the run on screen has the model of its last
- * evaluation, and a checkpoint while it trains.
- */
+/** The items of the export menu. What this tab cannot take from the live run comes from the storage. */
 function ExportMenuItems({ run }: { run: ShownRun }) {
   const { saveRun } = useActions()
   const isHost = useLab(({ room }) => isOwnTabHost(room))
-  const model = useTrainedModel(run)
+  const evaluatedModel = useTrainedModel(run)
+  const storedModel = useStoredModel(run.id)
+  const hasEndedEarly = run.phase === 'stopped' || run.phase === 'failed'
+  const model = (hasEndedEarly ? storedModel : null) ?? evaluatedModel ?? storedModel
   const modelOwnerName =
-    isPersonalized(run.config) && model ? run.workers[model.rank].name : undefined
+    isPersonalized(run.config) && evaluatedModel && model === evaluatedModel
+      ? run.workers[evaluatedModel.rank].name
+      : undefined
   const canSave = run.phase !== 'preparing' && (run.simulation !== null || isHost) && isActive(run)
-  const { save: saveLabel, unsaveable: whyCannotSave } = pastRunTexts.checkpoint
+  const liveCheckpointItem = (
+    <Menu.Item onClick={() => void saveRun().catch(logIgnored('storage', 'saving a checkpoint'))}>
+      {pastRunTexts.checkpoint.save}
+    </Menu.Item>
+  )
   return (
     <ExportItems
       getRun={() => getRunOnScreen().run}
       loadRun={async () => getRunOnScreen()}
       model={model}
       owner={modelOwnerName}
+      checkpointItem={canSave ? liveCheckpointItem : <StoredCheckpointItem runId={run.id} />}
     >
-      <Menu.Item
-        disabled={!canSave}
-        title={canSave ? undefined : whyCannotSave}
-        onClick={() => void saveRun().catch(logIgnored('storage', 'saving a checkpoint'))}
-      >
-        {saveLabel}
-      </Menu.Item>
       <Slot name="modelExports" slotProps={{ config: run.config, model }} />
     </ExportItems>
   )

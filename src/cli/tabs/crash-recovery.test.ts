@@ -18,8 +18,7 @@ const createWorkers = (steps?: number) =>
   steps === undefined ? undefined : [{ steps } as SimulatedWorkerState]
 
 function crashAfter(minutes: number, { inBrowser, onDisk, resumedAt }: Checkpoints) {
-  const continued = inBrowser && { runId: 'continued', step: inBrowser }
-  const page = { evaluate: async () => continued } as unknown as Page
+  const page = { evaluate: async () => inBrowser ?? null } as unknown as Page
   const tabs = { hasCrashedTab: true, reopen: async () => [page] }
   const follower = new RunFollower(page, () => [page])
   const recovery = new CrashRecovery(tabs, follower, parseRunConfig({}), createWorkers(resumedAt))

@@ -63,14 +63,12 @@ export class CrashRecovery {
     const [host] = await this.tabs.reopen(signal, workerCount)
     this.follower.followContinuation(host)
     // The browser's checkpoint is from before any further worker joined.
-    const continuation = await host.evaluate(
+    const step = await host.evaluate(
       (runId) => (runId ? window.lab.checkpoints.continueRun(runId) : null),
       workerCount > this.config.workers ? null : this.follower.runId,
     )
-    if (continuation) {
-      this.follower.runId = continuation.runId
-      return { type: 'continued', step: continuation.step }
-    }
+    if (step !== null) return { type: 'continued', step }
+    this.follower.ignoreCurrentRun()
     if (!workersOnDisk && elapsedMs > MAX_REPEATED_TRAINING_MS)
       throw new TabsError(`a tab crashed, and the run has no checkpoint. ${OUT_OF_MEMORY_ADVICE}`)
     const firstWorker = await readSavedWorker(savedWorkers, 0)

@@ -37,9 +37,13 @@ export class RunFollower {
     }
   }
 
-  /** Follows the run that continues this one in new tabs. */
-  followContinuation(page: Page): void {
+  /** Waits for a run with another id. */
+  ignoreCurrentRun(): void {
     this.previousRunId = this.runId ?? this.previousRunId
+  }
+
+  /** Follows the run as it goes on in new tabs. */
+  followContinuation(page: Page): void {
     this.isRepeatingSteps = true
     this.switchTo(page)
   }
@@ -65,7 +69,7 @@ export class RunFollower {
     // A page that is being closed has left the room, and shows the run as stopped.
     if (loadedAtMs !== this.loadedAtMs || room.phase === 'failed')
       throw new TabsError('no tab is left in the run')
-    if (!run || run.id === this.previousRunId) return null
+    if (!run || run.id === this.previousRunId || run.phase === 'replay') return null
     this.runId = run.id
     this.readEventCount += events.length
     const newEvents = events.filter((event) => this.recordIfNew(event))

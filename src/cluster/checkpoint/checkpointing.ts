@@ -91,9 +91,9 @@ export class Checkpointing implements SimulationControls {
     this.simulation.stop()
   }
 
-  /** Stops at the end of the next round, once that is saved. */
+  /** Stops in its pause, or else at the end of the next round, once that is saved. */
   async saveAndStop(): Promise<void> {
-    this.runUntil(0)
+    if (!this.isPaused) this.runUntil(0)
     await this.commandQueue
     await this.lastSave
     this.stop()

@@ -1,29 +1,33 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { config, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
-import { isCheckpointSuperseded } from './checkpoint-store.ts'
-import { type CheckpointPart, listWholeSteps } from './common-checkpoints.ts'
+import { type CheckpointPart, isStepSuperseded } from './common-checkpoints.ts'
 
-it('never loses the newest whole checkpoint, and keeps only one before that being written, whichever writes fail or come late', async () => {
+it('deletes the states of a step only for a later step with the same workers, whichever writes fail or come late', () => {
   const writes = fc.uniqueArray(fc.record({ step: fc.nat(5), worker: fc.nat(2) }), {
     selector: JSON.stringify,
     size: 'medium',
     maxLength: 18,
   })
-  await fc.assert(
+  type Part = Omit<CheckpointPart, 'members'>
+  const findLastStepWith = (parts: Part[], workers: number[]) =>
+    [0, 1, 2, 3, 4, 5].findLast((step) =>
+      workers.every((worker) => parts.some((part) => part.step === step && part.worker === worker)),
+    )
+  fc.assert(
     fc.property(writes, (parts) => {
-      let stored: CheckpointPart[] = []
+      let stored: Part[] = []
       for (const part of parts) {
-        stored.push(part)
-        const wholeSteps = listWholeSteps(stored, 3)
-        stored = stored.filter(({ step }) => !isCheckpointSuperseded(step, wholeSteps, part.step))
-        expect(Math.max(...listWholeSteps(stored, 3))).toBe(Math.max(...wholeSteps))
-        const earlierSteps = stored.map(({ step }) => step).filter((step) => step < part.step)
-        expect(new Set(earlierSteps).size).toBeLessThanOrEqual(1)
+        const before = [...stored, part]
+        stored = before.filter(({ step }) => !isStepSuperseded(before, step, part.step))
+        for (const workers of [[0], [1, 2], [0, 1, 2]])
+          expect(findLastStepWith(stored, workers)).toBe(findLastStepWith(before, workers))
       }
     }),
     { numRuns: 1_000 },
   )
+  const parts = [1, 2, 3].map((step) => ({ step, worker: 0 }))
+  expect([1, 2, 3].map((step) => isStepSuperseded(parts, step, 3))).toEqual([true, false, false])
 })
 
 const world = freshWorld()
@@ -48,20 +52,11 @@ async function train(pages: Page[], seconds: number): Promise<void> {
   }
 }
 
-it('orders the same end of a round from all workers every 30 s, until one of them has left', async () => {
-  const pages = await startRun(['a', 'a', 'a'])
+it('orders the same end of a round from all workers every 30 s, in any browsers, with any protection and after a loss', async () => {
+  const pages = await startRun(['a', 'a', 'b'], { privacy: { id: 'dp' } })
   await train(pages, 50)
   for (const page of pages) expect(listOrderedSteps(page)).toEqual([16, 48])
-  await world.leave(pages[2])
-  await train(pages.slice(0, 2), 40)
-  expect(listOrderedSteps(pages[0])).toEqual([16, 48])
-})
-
-it.each<[string, string[], typeof config]>([
-  ['in several browsers', ['a', 'b'], {}],
-  ['with differential privacy', ['a', 'a'], { privacy: { id: 'dp' } }],
-])('orders no checkpoint %s', async (_, browsers, settings) => {
-  const pages = await startRun(browsers, settings)
-  await train(pages, 15)
-  expect(pages.flatMap(listOrderedSteps)).toEqual([])
+  await world.leave(pages[0])
+  await train(pages.slice(1), 40)
+  for (const page of pages.slice(1)) expect(listOrderedSteps(page)).toHaveLength(3)
 })

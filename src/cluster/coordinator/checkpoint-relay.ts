@@ -33,7 +33,8 @@ async function packState(workerState: SimulatedWorkerState, runId?: string): Pro
  */
 function nameStates(run: RunStatus | null): string | null {
   if (run?.saving) return `${run.run} at ${run.until}`
-  return run?.phase === 'preparing' && run.restored && !run.weightsFrom ? run.run : null
+  const awaitsStates = run?.phase === 'preparing' && run.restored
+  return awaitsStates && !run.weightsFrom && !run.continued ? run.run : null
 }
 
 /** What the relay needs of this tab's `RunCoordinator`. */
@@ -97,7 +98,7 @@ export class CheckpointRelay {
       throw new RunRefused('There is no run under way that could be saved.')
     if (run.config.privacy.id !== 'none' && run.workers.length > 1)
       throw new RunRefused(
-        'In a run with secure aggregation or differential privacy, each worker’s state stays on its device. Every tab stores its own, and comes back with it after a reload.',
+        'In a run with secure aggregation or differential privacy, each worker’s state stays on its device. Stop the run, and continue it under “Runs”.',
       )
     // A worker's number decides its shard, so a checkpoint cannot skip one.
     const neededCount = Math.max(run.config.workers, roster.members.length)

@@ -34,9 +34,9 @@ describe('who comes into a run under way', () => {
     await world.settle()
     const roster = { number: 3, members: [a.id, late.id, c.id] }
     const message = 'Tab 2 trains from now on. The run goes on with 3 workers.'
-    expect(late.orders.slice(1)).toEqual([{ type: 'roster', roster, message }, { type: 'go' }])
-    for (const page of [a, c])
-      expect(page.orders.at(-1)).toEqual({ type: 'roster', roster, message })
+    const order = { type: 'roster', roster, members: [0, 1, 2], message }
+    expect(late.orders.slice(1)).toEqual([order, { type: 'go' }])
+    for (const page of [a, c]) expect(page.orders.at(-1)).toEqual(order)
     for (const page of [a, c, late]) page.finish()
     await world.settle()
     expect(phases([a, c, late])).toEqual(['finished', 'finished', 'finished'])

@@ -4,7 +4,7 @@
  */
 
 import { afterEach, beforeEach, vi } from 'vitest'
-import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
+import type { MetricEvent, RunConfigInput, WorkerState } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'
 import { advanceTime, RoomWorld as Rooms } from '../../p2p/room/room-world.fixture.ts'
 import { createSlowNetwork, type FakeNetwork } from '../../p2p/room/signaling.fixture.ts'
@@ -214,6 +214,26 @@ class CoordinatorWorld {
     const started = page.coordinator.start(config)
     await this.settle()
     await started
+  }
+
+  /**
+   * Lets a page ask to continue the room's last run, as from its record.
+   * @param holders the pages whose devices have their workers' states of that step
+   */
+  async continueRun(page: Page, step: number, holders: Page[]): Promise<void> {
+    const { id: run, config, workers, roster } = page.state
+    const members = [...workers.keys()]
+    for (const other of this.pages)
+      other.coordinator.offerStoredStates(async () =>
+        holders.includes(other)
+          ? { state: { steps: step } as WorkerState, exactAmong: members }
+          : null,
+      )
+    const stored = [page.rank]
+    const request = { type: 'continue', run, config, step, workers, members, stored }
+    const asked = page.coordinator.askHost({ ...request, roster: roster?.number })
+    await this.settle()
+    await asked
   }
 
   async prepared(count: number): Promise<Page[]> {

@@ -15,9 +15,10 @@
  * id, and `status.roster` lists the workers that train now.
  */
 
-import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
-import { logIgnored } from '../../engine/index.ts'
+import type { MetricEvent, RunConfig, RunConfigInput } from '../../engine/index.ts'
+import { logIgnored, toSharedEvent } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
+import type { FindOwnState } from '../checkpoint/common-checkpoints.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { WorkerEvent } from '../tab/protocol.ts'
 import { getDeviceSecret } from '../terms/devices.ts'
@@ -256,6 +257,16 @@ export class RunCoordinator implements Run {
     this.history.addEarlier(earlierEvents)
   }
 
+  /** Says where this tab's worker finds its state when a stored run goes on. */
+  offerStoredStates(findState: FindOwnState): void {
+    this.worker.findState = findState
+  }
+
+  /** Adds what this device has stored of the room's run, for this tab and for those that ask. */
+  addEarlierEvents(events: MetricEvent[], config: RunConfig): void {
+    this.history.addEarlier(events, (event) => toSharedEvent(config, event) ?? [])
+  }
+
   /**
    * Returns the state of this tab's worker, during a pause or after the run.
    * @param part only one part of the state, which needs less memory (engine/trainer/saving.ts)
@@ -281,6 +292,7 @@ export class RunCoordinator implements Run {
    * copied.
    */
   restoreOwn(workerState: SimulatedWorkerState, { isMoved = false } = {}): void {
+    this.guard.recordRestore(null)
     this.postOrder({ type: 'restore', worker: workerState, isMoved })
   }
 
@@ -450,11 +462,15 @@ export class RunCoordinator implements Run {
     this.wasHost = this.room.isHost
     if (status && hasBecomeHost) this.metrics.onBecameHost()
 
-    const isAnotherRun = status?.run !== previousStatus?.run
+    const isAnotherRun =
+      status?.run !== previousStatus?.run ||
+      status?.continued?.roster !== previousStatus?.continued?.roster
     if (isAnotherRun) {
       // In a run that is `restored` from a checkpoint, only the host has the earlier metrics.
       const hasMissedStart = status?.phase === 'running' || status?.phase === 'paused'
-      const isContinuedByOtherTab = status?.restored === true && !this.room.isHost
+      const isContinuedByOtherTab =
+        Boolean(status?.restored || status?.continued) && !this.room.isHost
+      if (status?.continued) this.forgottenRunId = null
       this.metrics.reset()
       this.history.begin(status?.run, { needsHistory: hasMissedStart || isContinuedByOtherTab })
     }

@@ -49,6 +49,9 @@ export class HistoryRelay {
       listWanted: () => {
         const { hostId, formerHostId, selfId } = room.getState()
         const from = hostId === selfId ? formerHostId : hostId
+        // The host may still be reading the history of a continued run from its storage.
+        const { run: status } = readRoomPlan(room.getState())
+        if (status?.continued && status.phase === 'preparing') return []
         return from && this.missedRunId ? [{ from, item: this.missedRunId }] : []
       },
       findOffer: (to, runId, offset) =>
@@ -69,12 +72,18 @@ export class HistoryRelay {
     for (const event of events) this.history.add(event)
   }
 
-  /** Adds what was measured before this page followed the run. */
-  addEarlier(events: MetricEvent[]): void {
+  /**
+   * Adds what was measured before this page followed the run.
+   * @param toShared returns what other tabs may get of an event
+   */
+  addEarlier(
+    events: MetricEvent[],
+    toShared = (event: MetricEvent): MetricEvent | [] => event,
+  ): void {
     if (events.length === 0) return
     const liveEvents = this.history.events()
     this.history = new RunHistory()
-    this.add(sortEvents([...events, ...liveEvents]))
+    this.add(sortEvents([...events.flatMap(toShared), ...liveEvents]))
     this.onHistory(events)
   }
 

@@ -26,6 +26,7 @@ describe('losing tabs', () => {
     expect(a.orders.at(-1)).toEqual({
       type: 'roster',
       roster: { number: 2, members: [a.id, c.id] },
+      members: [0, 2],
       message: 'Tab 2 is gone: it left the room. The run goes on with 2 workers.',
     })
     expect(c.orders.at(-1)).toEqual(a.orders.at(-1))
@@ -145,7 +146,12 @@ describe('a new view of the same workers', () => {
       const message = `Tab ${which + 1}: the device was lost.`
       for (const page of pages) {
         expect(page.orders.filter(({ type }) => type === 'roster')).toEqual([
-          { type: 'roster', roster: { number: 2, members: pages.map(({ id }) => id) }, message },
+          {
+            type: 'roster',
+            members: [0, 1],
+            roster: { number: 2, members: pages.map(({ id }) => id) },
+            message,
+          },
         ])
         expect(page.state).toMatchObject({ phase: 'running', message })
       }

@@ -5,8 +5,9 @@
  * `status.roster` lists the workers that train now.
  */
 
-import type { RunConfig } from '../../engine/index.ts'
+import { logIgnored, type RunConfig } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
+import type { FindOwnState } from '../checkpoint/common-checkpoints.ts'
 import type { RunGuard } from '../terms/run-guard.ts'
 import { listPartners } from '../worker/partners.ts'
 import { type About, isActive, parseFormerIdentity, type RunStatus } from './plan.ts'
@@ -17,13 +18,15 @@ import {
   type WorkerMachineEvent,
   type WorkerOrder,
 } from './worker-machine.ts'
-import { findWorkerNumber, predictRoster } from './workers.ts'
+import { findWorkerNumber, listMemberNumbers, predictRoster } from './workers.ts'
 
 const IDENTITY_STORAGE_KEY = 'tabswarm-worker'
 
 export class OwnWorker {
   /** The settings with which the training thread was last told to prepare. */
   config: RunConfig | null = null
+  /** Without it, this tab's worker has no stored states. */
+  findState: FindOwnState | null = null
   private state = initialWorkerState
   /** The room's run, whether or not this tab takes part. */
   private status: RunStatus | null = null
@@ -75,7 +78,7 @@ export class OwnWorker {
   private reviewMissedRun({ run, phase, config, roster }: RunStatus): void {
     const isMissed = phase === 'failed' && run !== this.lastRunId
     if (!isMissed || !roster.members.includes(this.room.selfId)) return
-    this.guard.prepare(run, config, roster.members, false)
+    this.guard.prepare(run, config, roster.members, {})
     this.guard.review()
   }
 
@@ -97,6 +100,8 @@ export class OwnWorker {
   dispatch(event: WorkerMachineEvent): void {
     if (event.type === 'ready') this.guard.update({ batchesPerPass: event.batchesPerPass ?? 1 })
     if (event.type === 'metrics') this.guard.recordSteps(event.events)
+    if (event.type === 'paused' && event.step >= (this.status?.until ?? Number.POSITIVE_INFINITY))
+      this.guard.recordPause(event.step)
     const previousReport = this.state.report
     const { state, orders } = advanceWorker(this.state, event, {
       selfId: this.room.selfId,
@@ -106,9 +111,31 @@ export class OwnWorker {
     for (const order of orders) {
       if (!this.admitOrder(order)) return
       if (order.type === 'prepare') this.config = order.config
-      this.postOrder(this.addSentBytes(order))
+      this.postOrder(this.completeOrder(order))
+      if (order.type === 'prepare' && order.continues) void this.restoreStoredState(order.worker)
     }
     if (this.state.report !== previousReport) this.room.updateOwnTab({ report: this.state.report })
+  }
+
+  /** Gives the worker of a continued run the state that this device has stored, or none. */
+  private async restoreStoredState(worker: number): Promise<void> {
+    if (this.state.name === 'idle') return
+    const { status } = this.state
+    const stored = await this.findState?.(status, worker).catch(
+      logIgnored('storage', 'reading a worker’s state', null),
+    )
+    const isStillWanted =
+      this.isPreparing &&
+      this.state.report?.run === status.run &&
+      this.state.report.since === status.roster.number
+    if (!isStillWanted) return
+    if (stored) {
+      const isExact = `${stored.exactAmong}` === `${listMemberNumbers(status)}`
+      this.dispatch({ type: 'restored', restored: isExact ? 'exactly' : 'model' })
+    }
+    this.guard.recordRestore(stored?.state.steps ?? null)
+    const sentBefore = this.sentBytes.find(status.run, worker)
+    this.postOrder({ type: 'restore', worker: stored?.state ?? null, sentBefore })
   }
 
   /** Shows the guard what an order would change, before the thread gets it. */
@@ -117,7 +144,7 @@ export class OwnWorker {
       case 'prepare': {
         // A worker that joins is alone while it prepares, so its future partners count.
         const { members } = order.joins && this.status ? predictRoster(this.status) : order.roster
-        this.guard.prepare(order.run, order.config, members, order.joins)
+        this.guard.prepare(order.run, order.config, members, order)
         this.threadMembers = order.roster.members
         return this.passesGuard()
       }
@@ -125,7 +152,11 @@ export class OwnWorker {
         this.threadMembers = order.roster.members
         this.guard.update({ members: this.threadMembers })
         return this.passesGuard()
+      case 'runUntil':
+        this.guard.recordPause(null)
+        return true
       case 'go':
+        this.guard.recordPause(null)
         this.guard.update({ members: this.threadMembers, isTraining: true })
         return this.passesGuard()
       default:
@@ -141,11 +172,13 @@ export class OwnWorker {
   }
 
   /**
-   * Extends a `prepare` order by the number of bytes that this worker has already sent, so that a
-   * thread that joins a run under way can continue the count.
+   * Adds the numbers of a roster's workers to an order. A thread that joins a run under way gets the
+   * bytes that its worker has already sent instead, so that it can continue the count.
    */
-  private addSentBytes(order: WorkerOrder): WorkerOrder {
-    if (order.type !== 'prepare' || !order.joins) return order
+  private completeOrder(order: WorkerOrder): WorkerOrder {
+    if (order.type !== 'prepare' && order.type !== 'roster') return order
+    if (order.type === 'roster' || !order.joins)
+      return this.status ? { ...order, members: listMemberNumbers(this.status) } : order
     const bytesInPlan = this.status?.workers[order.worker].sent
     const sentBefore = chooseLaterCount(bytesInPlan, this.sentBytes.find(order.run, order.worker))
     return sentBefore ? { ...order, sentBefore } : order

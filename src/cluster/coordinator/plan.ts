@@ -55,22 +55,24 @@ const runFactsSchema = z.object({
 
 const phases = ['preparing', 'running', 'paused', 'finished', 'stopped', 'failed'] as const
 
+const runIdSchema = z.string().regex(/^[0-9A-Za-z-]{8,64}$/)
+const workerSchema = z.object({
+  id: peerIdSchema,
+  name: z.string().max(60),
+  sent: sentSoFarSchema.optional(),
+})
+
 const runStatusSchema = z
   .object({
     /** The run's id. */
-    run: z.string().regex(/^[0-9A-Za-z-]{8,64}$/),
+    run: runIdSchema,
     config: configSchema,
     /**
      * The tab of each worker, or the last one that it had. A tab that returns is the same worker
      * again, with the same shard. `sent` counts the bytes that the worker had sent when it last
      * left the roster.
      */
-    workers: z
-      .array(
-        z.object({ id: peerIdSchema, name: z.string().max(60), sent: sentSoFarSchema.optional() }),
-      )
-      .min(1)
-      .max(MAX_TABS),
+    workers: z.array(workerSchema).min(1).max(MAX_TABS),
     /**
      * The *roster*: the workers that train now, in rank order. `number` rises with every change of
      * membership.
@@ -86,6 +88,11 @@ const runStatusSchema = z
     refused: z.array(peerIdSchema).max(1_000),
     /** The workers continue from saved states, which they receive from the host. */
     restored: z.boolean(),
+    /**
+     * Set once a stored run goes on: the step of its checkpoint, and the number of its first roster
+     * since. Each worker takes its state from its own device.
+     */
+    continued: z.object({ step: countSchema, roster: countSchema }).optional(),
     /**
      * The tab that has the imported weights with which the run begins. Each tab builds its worker's
      * first state from them.
@@ -200,6 +207,11 @@ const reportSchema = z.object({
   browser: z.string().max(60),
   /** The time of a gradient step, if the worker was asked to measure it. */
   stepMs: z.number().positive().optional(),
+  /**
+   * In a continued run, what the worker's device has stored: its whole state among these very
+   * workers, or only a trained model. Absent if it has neither.
+   */
+  restored: z.enum(['exactly', 'model']).optional(),
   /** The worker is waiting before this gradient step. */
   pausedAt: countSchema.nullable(),
   /**
@@ -228,6 +240,23 @@ const reportSchema = z.object({
     .nullable(),
 })
 
+const workerNumbersSchema = z.array(countSchema.max(MAX_TABS - 1)).max(MAX_TABS)
+
+/** A stored run that is to go on from its checkpoint, as the tab that asks for that knows it. */
+const continuationSchema = z.object({
+  type: z.literal('continue'),
+  run: runIdSchema,
+  config: configSchema,
+  step: countSchema,
+  workers: z.array(workerSchema).min(1).max(MAX_TABS),
+  /** The workers that trained at that step. */
+  members: workerNumbersSchema,
+  /** Those of them whose states the tab's browser has. */
+  stored: workerNumbersSchema,
+  /** The number of the run's last roster. */
+  roster: countSchema.max(2 ** 30),
+})
+
 /** What a tab can ask its host for. The host refuses what it does not know. */
 const requestSchema = z.discriminatedUnion('type', [
   z.object({
@@ -236,6 +265,7 @@ const requestSchema = z.discriminatedUnion('type', [
     hasWeights: z.boolean().optional(),
     evaluatesAtStart: z.boolean().optional(),
   }),
+  continuationSchema,
   ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) =>
     z.object({ type: z.literal(type) }),
   ),
@@ -263,6 +293,7 @@ export type About = z.output<typeof aboutSchema> & ExtraAbout
 export interface ExtraPlan extends Record<never, never> {}
 export interface ExtraAbout extends Record<never, never> {}
 export type WorkerReport = z.output<typeof reportSchema>
+export type Continuation = z.output<typeof continuationSchema>
 export type RunRequest = z.output<typeof requestSchema>
 export type RunMessage = z.output<typeof messageSchema>
 

@@ -11,7 +11,7 @@ import { RoomObserver } from './host/observer.ts'
 import type { RunOrigin } from './host/starting.ts'
 import { advanceHost, type HostEvent, type HostState, readHostState } from './host-machine.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
-import { type RoomPlan, type RunRequest, type RunStatus, readRoomPlan } from './plan.ts'
+import { type RoomPlan, type RunRequest, type RunStatus, readReport, readRoomPlan } from './plan.ts'
 import type { ParsedRequest, RoomFields } from './room-extras.ts'
 import { findTabName } from './workers.ts'
 
@@ -139,9 +139,23 @@ export class RunHost {
         : { type: 'seed', evaluatesAtStart }
       return this.startRun(config, origin, requesterId)
     }
+    if (request.type === 'continue') {
+      const roster = Math.max(request.roster, this.findLastRoster(request.run))
+      return this.startRun(request.config, { ...request, roster }, requesterId)
+    }
     if (request.type === 'stop')
       return this.dispatch({ type: 'stop', requesterName: findTabName(this.room, requesterId) })
     return this.dispatch({ type: request.type, observation: this.observer.observe() })
+  }
+
+  /** A continued run needs a higher roster number than any that tabs of this room still know. */
+  private findLastRoster(runId: string): number {
+    const { run: status } = readRoomPlan(this.room.getState())
+    const reports = [...this.room.reports.values()].map(readReport)
+    return Math.max(
+      status?.run === runId ? status.roster.number : 0,
+      ...reports.map((report) => (report?.run === runId ? report.since : 0)),
+    )
   }
 
   private handleExtraRequest({

@@ -22,6 +22,7 @@ describe('starting', () => {
       run: a.run,
       config: expect.objectContaining({ workers: 3, steps: 20 }),
       roster: { number: 1, members: [a.id, b.id, c.id] },
+      members: [0, 1, 2],
     }
     for (const page of world.pages)
       expect(page.orders).toEqual([

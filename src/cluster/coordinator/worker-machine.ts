@@ -57,6 +57,8 @@ export type WorkerMachineEvent =
    * `hasBrokenLink`: one that was open is not.
    */
   | { type: 'check'; isLinked: boolean; hasBrokenLink: boolean }
+  /** In a continued run, this device has the worker's state. */
+  | { type: 'restored'; restored: WorkerReport['restored'] }
   | { type: 'threadReplaced' }
   | { type: 'leave' }
   /** The run breaks the terms of this tab's data. */
@@ -114,6 +116,8 @@ export function advanceWorker(
       return leaveRun(state)
     case 'declined':
       return leaveRun(updateReport(state, { failure: `it has declined, because ${event.reason}.` }))
+    case 'restored':
+      return { state: updateReport(state, { restored: event.restored }), orders: [] }
     case 'threadReplaced':
       return prepare(
         state.status,
@@ -227,6 +231,7 @@ function prepare(
   }
   // The host lists the workers' computers when it wants their speeds, to choose batch sizes.
   if (status.computers) order.measuresSpeed = true
+  if (status.continued && !joinsLate) order.continues = true
   if (status.evaluatesAtStart) order.evaluatesAtStart = true
   const state: StateInRun = {
     name: 'preparing',

@@ -97,13 +97,6 @@ export function listTrainingTabs<T extends { id: PeerId }>(
 export const findTabName = (room: Room, id: PeerId | null): string =>
   room.getState().tabs.find((tab) => tab.id === id)?.name ?? 'Another tab'
 
-/**
- * Whether the run has exactly the workers with which it began. That is false while one is missing,
- * and forever once a further one has joined.
- */
-export const hasOriginalWorkers = ({
-  config,
-  roster,
-  workers,
-}: Pick<RunStatus, 'config' | 'roster' | 'workers'>): boolean =>
-  roster.members.length === config.workers && workers.length === config.workers
+/** Returns the numbers of the workers that train now. */
+export const listMemberNumbers = (status: Pick<RunStatus, 'workers' | 'roster'>): number[] =>
+  status.roster.members.map((id) => findWorkerNumber(status, id))

@@ -38,8 +38,9 @@ import {
   withGroups,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import type { SimulatedWorkerState } from '../simulation/types.ts'
-import { extractSharedPart } from '../worker/run-model.ts'
+import { countWorkers, readSavedWorker } from '../simulation/simulation.ts'
+import type { SavedWorkers, SimulatedWorkerState } from '../simulation/types.ts'
+import { buildRunModel, extractSharedPart } from '../worker/run-model.ts'
 
 /**
  * Returns a run's weights together with the architecture and the input format that they belong to.
@@ -89,6 +90,43 @@ export function toModelWithProvenance(
       from: parseProvenance(parent)?.from,
     },
   }
+}
+
+/**
+ * Returns the models of a checkpoint, as a file has them: that of its first worker, and the mean over
+ * the workers. Personal tensors are the first worker's.
+ */
+export async function averageStates(
+  config: RunConfig,
+  workers: SavedWorkers,
+): Promise<{ own: Float32Array; averaged: Float32Array }> {
+  const count = countWorkers(config, workers)
+  const first = (await readSavedWorker(workers, 0)) as SimulatedWorkerState
+  const readShared = ({ algorithm, modelState }: SimulatedWorkerState) =>
+    joinWeights(algorithm.vectors[MODEL_VECTOR_NAME], modelState)
+  const mean = new Float32Array(readShared(first).length)
+  for (let rank = 0; rank < count; rank++) {
+    const shared = readShared((await readSavedWorker(workers, rank)) as SimulatedWorkerState)
+    for (let i = 0; i < mean.length; i++) mean[i] += shared[i] / count
+  }
+  const baseModel = buildBaseModel(config)
+  // A file has none of the pretrained weights.
+  const { start, toFileWeights } = await buildRunModel(
+    { ...config },
+    baseModel,
+    first.start ?? initialParameters(baseModel, config.seed),
+    async () => new Uint8Array(),
+  )
+  const sharedSize = first.algorithm.vectors[MODEL_VECTOR_NAME].length
+  const complete = (shared: Float32Array) => {
+    const parameters = start.slice()
+    parameters.set(shared.subarray(0, sharedSize))
+    parameters.set(first.personal?.memory?.vectors[MODEL_VECTOR_NAME] ?? [], sharedSize)
+    const state = (first.personal?.state ?? first.modelState)?.slice() ?? null
+    state?.set(shared.subarray(sharedSize))
+    return toFileWeights({ parameters, state })
+  }
+  return { own: complete(readShared(first)), averaged: complete(mean) }
 }
 
 export const hashWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>

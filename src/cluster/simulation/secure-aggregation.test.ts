@@ -13,6 +13,7 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { createDatasetLoader } from '../datasets/dataset-loader.ts'
+import { runCluster } from '../worker/cluster.fixture.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker } from '../worker/types.ts'
 
@@ -98,4 +99,23 @@ it('repeatable noise follows from the seed, and is masked as well', async () => 
   ].map(([{ parametersSha256 }]) => parametersSha256)
   expect(again).toBe(first)
   expect(other).not.toBe(first)
+})
+
+it('a continued run does not repeat its batches among other workers', async () => {
+  const config = parseRunConfig({
+    workers: 4,
+    trainImages: 80,
+    testImages: 10,
+    steps: 4,
+    batchSize: 4,
+    algorithm: { id: 'fedavg', localSteps: 2 },
+    privacy: { id: 'secure-aggregation' },
+  })
+  const findLosses = async (mayRepeatRounds: boolean) => {
+    const leave = { step: 2, what: 'leave', worker: 3 } as const
+    const { events } = await runCluster(config, [leave], { options: { mayRepeatRounds } })
+    return events.flatMap((event) => (event.type === 'step' && event.rank === 0 ? event.loss : []))
+  }
+  const [first, repeated] = [await findLosses(false), await findLosses(true)]
+  expect(repeated.map((loss, step) => loss === first[step])).toEqual([true, true, false, false])
 })

@@ -100,10 +100,10 @@ export interface LabAutomation {
      */
     restore(config: RunConfig, workerCount?: number): void
     /**
-     * On the host: continues an interrupted run from the checkpoint that its tabs have stored,
-     * under a new id. Null if this browser has none.
+     * On the host: continues an interrupted run from the checkpoint that its tabs have stored.
+     * Resolves with its step, or with null if this browser has none with all initial workers.
      */
-    continueRun(runId: string): Promise<{ runId: string; step: number } | null>
+    continueRun(runId: string): Promise<number | null>
     /** Whether this tab trains the worker with this number. */
     hasWorker(worker: number): boolean
     /** Returns one part of the worker's state, serialized. */

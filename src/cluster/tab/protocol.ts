@@ -44,6 +44,10 @@ export type WorkerCommand =
        * `restore`.
        */
       restored: boolean
+      /** A stored run goes on. `restore` follows, with the state that this device has. */
+      continues?: boolean
+      /** The numbers of the roster's workers. */
+      members?: number[]
       /** Whether `ready` must say how long a gradient step takes. */
       measuresSpeed?: boolean
       evaluatesAtStart?: boolean
@@ -59,9 +63,14 @@ export type WorkerCommand =
     }
   /**
    * The saved state for a worker that was prepared with `restored`. With `isMoved`, its vectors are
-   * transferred instead of copied.
+   * transferred instead of copied. Without a state, the worker gets its model from the others.
    */
-  | { type: 'restore'; worker: WorkerState; isMoved?: boolean }
+  | {
+      type: 'restore'
+      worker: WorkerState | null
+      isMoved?: boolean
+      sentBefore?: TrainerOptions['sentBefore']
+    }
   /** Prepare all config.workers workers of a simulated run, which send no frames to other tabs. */
   | {
       type: 'simulate'
@@ -85,7 +94,7 @@ export type WorkerCommand =
   | { type: 'go' }
   | { type: 'frame'; from: PeerId; message: ArrayBuffer }
   /** A worker has left, or continues after a loss of its device. `message` names it. */
-  | { type: 'roster'; roster: Roster; message: string }
+  | { type: 'roster'; roster: Roster; members?: number[]; message: string }
   /**
    * Pause before the gradient step with this number, counted from 0; a simulated run finishes its
    * round first. With null, training does not pause.
@@ -129,8 +138,11 @@ export type WorkerEvent =
   | { type: 'paused'; run: string; step: number }
   /** States of the workers by rank; null if the run was over before. */
   | { type: 'saved'; run: string; workers: SimulatedWorkerState[] | null }
-  /** The computer has stored all workers of the run as they were after this step. */
-  | { type: 'stored'; run: string; step: number }
+  /**
+   * This thread's workers are stored as they were after this step. `awaitsOthers`: those of other
+   * tabs of this browser are not yet.
+   */
+  | { type: 'stored'; run: string; step: number; awaitsOthers?: boolean }
   /** The run could not be stored. This is sent only once, and training goes on. */
   | { type: 'unstored'; run: string; message: string }
   /**

@@ -10,12 +10,13 @@ import {
   getErrorMessage,
   getWorkload,
   type Insight,
+  keepOnlyModel,
+  LARGE_MODEL_SIZE,
   logIgnored,
   type MetricEvent,
   measureSustainedStepMs,
-  type WorkerState,
 } from '../../engine/index.ts'
-import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
+import { DirectLinks, type PeerId, type Transport } from '../../p2p/index.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from '../worker/types.ts'
 import { withData } from '../worker/with-data.ts'
@@ -23,16 +24,22 @@ import { injectDelay, injectMessageLoss } from './fault-injection.ts'
 import type { WorkerCommand } from './protocol.ts'
 import { type JobTraining, type SelectedBackend, TrainingJob } from './training-job.ts'
 
-type StartingPoint = Pick<RunWorkerOptions, 'from' | 'joinsAs' | 'startIsUnknown'>
+type Command<Type> = Extract<WorkerCommand, { type: Type }>
+type StartingPoint = Pick<RunWorkerOptions, 'from' | 'joinsAs' | 'startIsUnknown' | 'sentBefore'>
 
-export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare' }>> {
+export class RoomJob extends TrainingJob<Command<'prepare'>> {
   private worker: RunWorker | null = null
   private directLinks: DirectLinks | null = null
   private frameHandler: ((from: PeerId, frame: ArrayBuffer) => void) | null = null
-  private restoredState: WorkerState | null = null
-  private endWaitForCheckpoint: (() => void) | null = null
+  private readonly restoration = Promise.withResolvers<Command<'restore'> | null>()
 
+  /** The numbers of the workers that train now. */
+  private members = this.command.members ?? []
   private stepToStore: number | null = null
+  /** A new run is stored after its first round, so that it always has a model. */
+  private awaitsFirstCheckpoint = !this.command.joins && !this.command.continues
+  /** Settles when the state that is being stored has been read from the device. */
+  private lastCopy: Promise<void> = Promise.resolve()
   private hasReportedStorageFailure = false
 
   get directPeers(): readonly PeerId[] {
@@ -47,9 +54,8 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
    * Takes the saved state from which this worker continues. The state may arrive before or after
    * the preparation needs it. If several arrive, only the first counts.
    */
-  receiveCheckpoint(state: WorkerState): void {
-    this.restoredState ??= state
-    this.endWaitForCheckpoint?.()
+  receiveCheckpoint(command: Command<'restore'>): void {
+    this.restoration.resolve(command)
   }
 
   /**
@@ -60,15 +66,24 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     this.stepToStore = step
   }
 
-  changeRoster(roster: Roster, reason: string): void {
+  changeRoster({ roster, members = [], message }: Command<'roster'>): void {
     // States from before and after a change of roster would not fit together.
     this.stepToStore = null
-    this.worker?.changeRoster(roster, reason)
+    this.isPaused = false
+    this.members = members
+    this.worker?.changeRoster(roster, message)
+  }
+
+  override async dispose(): Promise<void> {
+    await this.lastCopy
+    await super.dispose()
   }
 
   override stop(): void {
+    // Only between two rounds does this worker's state fit those of the others.
+    if (this.isPaused && !this.stopSignal.aborted) this.lastCopy = this.storeCheckpointPart()
     super.stop()
-    this.endWaitForCheckpoint?.()
+    this.restoration.resolve(null)
     this.directLinks?.close()
     this.directLinks = null
   }
@@ -93,10 +108,11 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     const { config, measuresSpeed, datasetsUrl } = this.command
     const transport = this.openTransport()
     const stepMs = measuresSpeed ? await this.measureStepMs(backend) : undefined
-    const worker = await this.createWorker(backend, transport, await this.findStartingPoint())
+    const startingPoint = await this.findStartingPoint()
+    const worker = await this.createWorker(backend, transport, startingPoint)
     this.worker = worker
     // The checkpoint's vectors are on the device now, and would stay in memory for the whole run.
-    if (this.restoredState) this.restoredState.algorithm = { vectors: {}, values: {} }
+    if (startingPoint.from) startingPoint.from.algorithm = { vectors: {}, values: {} }
     if (config.links === 'direct') await this.directLinks?.ready
 
     const coreReservation = await resources.platform.takeCores(1)
@@ -117,23 +133,17 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   private async findStartingPoint(): Promise<StartingPoint> {
-    const { run, worker, joins: joinsLate, restored: beginsFromCheckpoint } = this.command
-    if (!joinsLate) return beginsFromCheckpoint ? { from: await this.waitForCheckpoint() } : {}
-    // After a reload or a crash, the browser has the state that this worker stored last.
-    const storedState = await this.resources.storedStates.find(run, worker)
-    if (storedState) return { from: storedState, joinsAs: 'returned' }
-    return { joinsAs: 'new', startIsUnknown: beginsFromCheckpoint }
-  }
-
-  private async waitForCheckpoint(): Promise<WorkerState> {
-    this.stopSignal.throwIfAborted()
-    while (!this.restoredState) {
-      await new Promise<void>((resolve) => {
-        this.endWaitForCheckpoint = resolve
-      })
-      this.stopSignal.throwIfAborted()
+    const { run, worker, joins: joinsLate, restored, continues } = this.command
+    const asNewWorker = { joinsAs: 'new', startIsUnknown: restored } as const
+    if (joinsLate) {
+      // After a reload or a crash, the browser has the state that this worker stored last.
+      const storedState = await this.resources.storedStates.find(run, worker)
+      return storedState ? { from: storedState, joinsAs: 'returned' } : asNewWorker
     }
-    return this.restoredState
+    if (!restored && !continues) return {}
+    const { worker: from, sentBefore } = (await this.restoration.promise) ?? {}
+    this.stopSignal.throwIfAborted()
+    return from ? { from } : { ...asNewWorker, sentBefore }
   }
 
   private createWorker(
@@ -147,6 +157,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     const getFaults = () => resources.injectedFaults
     const options: Omit<RunWorkerOptions, 'load'> = {
       ...commonOptions,
+      sentBefore: this.command.sentBefore,
       ...startingPoint,
       self,
       roster,
@@ -155,10 +166,10 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       transport: injectMessageLoss(transport, getFaults),
       onEvent: (event) => this.onMetric(event),
       onInsight: (insight) => this.sendInsight(insight),
-      sentBefore: this.command.sentBefore,
+      mayRepeatRounds: this.command.continues,
       evaluatesAtStart: this.command.evaluatesAtStart,
       onRoundEnd: async (save) => {
-        await this.storeCheckpointIfDue()
+        if (this.isCheckpointDue()) await this.storeCheckpointPart()
         await resources.storedStates.saveIfDue(run, worker, save)
       },
       renewRoster: (message) => page.post({ type: 'renewRoster', run, message }),
@@ -213,20 +224,34 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     }
   }
 
+  private isCheckpointDue(): boolean {
+    const steps = this.worker?.steps ?? 0
+    return steps === this.stepToStore || (this.awaitsFirstCheckpoint && steps > 0)
+  }
+
   /** Training waits until the state is copied, but not until it is written. */
-  private async storeCheckpointIfDue(): Promise<void> {
+  private async storeCheckpointPart(): Promise<void> {
     const { storeCheckpointPart } = this.resources.platform
-    if (!storeCheckpointPart || !this.worker || this.worker.steps !== this.stepToStore) return
-    this.stepToStore = null
+    if (!storeCheckpointPart || !this.worker) return
+    if (this.worker.steps === this.stepToStore) this.stepToStore = null
+    this.awaitsFirstCheckpoint = false
+    const { members } = this
+    // A copy of all vectors of a large model would double the memory of a tab.
+    const isLarge = this.worker.facts.parameters > LARGE_MODEL_SIZE
     // If the GPU is lost, the next step notices that, and recovers.
-    const state = await this.worker.save().catch(logIgnored('storage', 'saving a worker', null))
+    const state = await this.worker
+      .save(isLarge ? 0 : undefined)
+      .catch(logIgnored('storage', 'saving a worker', null))
     if (!state) return
-    const { run, config, worker } = this.command
-    storeCheckpointPart({ run, worker, workerCount: config.workers, state }).then(
-      /** `isWhole`: the parts of all workers are stored now. */
-      ({ isWhole }) => {
-        if (isWhole) this.page.post({ type: 'stored', run, step: state.steps })
-      },
+    const { run, worker } = this.command
+    storeCheckpointPart({
+      run,
+      worker,
+      members,
+      state: isLarge ? keepOnlyModel(state) : state,
+    }).then(
+      ({ awaitsOthers }) =>
+        this.page.post({ type: 'stored', run, step: state.steps, awaitsOthers }),
       (error) => {
         if (!this.hasReportedStorageFailure)
           this.page.post({ type: 'unstored', run, message: getErrorMessage(error) })

@@ -93,7 +93,8 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
         }
       },
       runUntil: (step) => controls.runUntil(step),
-      stop: () => controls.stop(),
+      stop: () =>
+        checkpointing && this.isPaused ? void checkpointing.saveAndStop() : controls.stop(),
       saveWorkers: () => saveAllWorkers(controls),
       dispose() {
         placement.release()

@@ -5,7 +5,6 @@
 
 import { getErrorMessage, type RunConfig } from '../../engine/index.ts'
 import { streamCheckpoint } from '../checkpoint/checkpoint.ts'
-import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
@@ -16,7 +15,9 @@ import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulati
 const MAX_BYTES_PER_RUN = 600_000_000
 
 /** A simulation writes each checkpoint as one file. */
-export interface CheckpointFileStore extends CheckpointStore {
+export interface CheckpointFileStore {
+  /** Null if there is no such checkpoint. @throws CheckpointError */
+  load(runId: string, step: number): Promise<SavedWorkers | null>
   /**
    * Stores a file, unless it is there already, and deletes the earlier checkpoints that it
    * replaces. Rejects with the reason, as a clause that can be inserted into a sentence.
@@ -36,7 +37,7 @@ interface Listener {
 
 /** Returns the workers of a stored run, which are read one by one. @throws CheckpointError */
 export async function readStoredWorkers(
-  store: CheckpointStore | null,
+  store: CheckpointFileStore | null,
   runId: string,
   step: number,
 ): Promise<SavedWorkers> {

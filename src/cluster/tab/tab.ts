@@ -105,28 +105,33 @@ export class Tab {
     switch (command.type) {
       case 'prepare': {
         const switchboard = openSwitchboard?.() ?? null
-        const localExamples =
-          findUserData(command.config) &&
-          (this.shard ?? this.getLocalExamples?.(command.config, command.worker))
         return post(
           {
             ...command,
             datasetsUrl,
             switchboard,
             localTabs: this.coordinator.countLocalWorkers(),
-            userExamples: localExamples,
+            userExamples: this.findOwnExamples(command.config, command.worker),
           },
           switchboard ? [switchboard] : [],
         )
       }
       case 'restore':
-        return post(command, command.isMoved ? listTransferables(command.worker) : [])
+        return post(
+          command,
+          command.isMoved && command.worker ? listTransferables(command.worker) : [],
+        )
       case 'go':
         this.controlBytesAtStart = this.countControlBytes()
         return post(command)
       default:
         return post(command)
     }
+  }
+
+  /** Returns the examples of this tab's worker; undefined in a run on a published data set. */
+  findOwnExamples(config: RunConfig, worker: number): Examples | undefined {
+    return findUserData(config) && (this.shard ?? this.getLocalExamples?.(config, worker))
   }
 
   /** Sets where this tab's worker gets its examples in runs with user data. */

@@ -46,6 +46,8 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
   /** Null until the workers are prepared. */
   private training: JobTraining | null = null
   private trainingEnd: Promise<void> = Promise.resolve()
+  /** Whether all workers of this thread wait between two rounds. */
+  protected isPaused = false
   private isAbandoned = false
   private isTrainingOver = false
   private isOnGpu = false
@@ -119,6 +121,7 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
   }
 
   runUntil(step: number | null): void {
+    this.isPaused = false
     this.training?.runUntil(step)
   }
 
@@ -167,7 +170,10 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       signal: this.stopSignal,
       onEvent: (event: MetricEvent) => page.addMetric(run, event),
       onInsight: (insight: Insight) => page.post({ type: 'insight', run, insight }),
-      onPaused: (step: number) => page.post({ type: 'paused', run, step }),
+      onPaused: (step: number) => {
+        this.isPaused = true
+        page.post({ type: 'paused', run, step })
+      },
       onProgress: (stage: string, fraction: number) =>
         page.post({ type: 'progress', run, stage, fraction }),
     }

@@ -65,13 +65,13 @@ export class TrainingWorker {
         this.roomJob?.receiveFrame(command.from, command.message)
         break
       case 'roster':
-        this.roomJob?.changeRoster(command.roster, command.message)
+        this.roomJob?.changeRoster(command)
         break
       case 'checkpoint':
         this.roomJob?.storeStateAt(command.step)
         break
       case 'restore':
-        this.roomJob?.receiveCheckpoint(command.worker)
+        this.roomJob?.receiveCheckpoint(command)
         break
       case 'faults':
         this.resources.injectedFaults = command.faults

@@ -21,9 +21,15 @@ const STORAGE_KEY = 'tabswarm-run-budget'
 
 /**
  * What a run has been charged, so that a worker that returns after a reload does not pay twice.
- * `epoch` is the number of passes over the shard that it has reported.
+ * `epoch` is the number of passes over the shard that it has reported. `pausedAt` is its step
+ * while it is known to have sent nothing beyond that.
  */
-const chargeSchema = z.object({ run: z.string(), rho: z.number(), epoch: z.number() })
+const chargeSchema = z.object({
+  run: z.string(),
+  rho: z.number(),
+  epoch: z.number(),
+  pausedAt: z.number().nullish(),
+})
 
 /** The run that the training thread has. */
 interface GuardedRun {
@@ -62,11 +68,16 @@ export class RunGuard {
       : { run: '', rho: 0, epoch: 0 }
   }
 
-  /** @param joins whether the run is under way; otherwise, the thread begins it anew */
-  prepare(id: string, config: RunConfig, members: readonly PeerId[], joins: boolean): void {
+  /** Unless the worker `joins` a run under way or `continues` a stored one, it begins anew. */
+  prepare(
+    id: string,
+    config: RunConfig,
+    members: readonly PeerId[],
+    { joins, continues }: { joins?: boolean; continues?: boolean },
+  ): void {
     const kind = findUserData(config)?.presenceField
-    if (!joins || this.charge.run !== id) this.charge = { run: id, rho: 0, epoch: 0 }
-    const minPasses = Math.ceil(this.charge.epoch) + 1
+    if (!(joins || continues) || this.charge.run !== id) this.charge = { run: id, rho: 0, epoch: 0 }
+    const minPasses = continues ? 1 : Math.ceil(this.charge.epoch) + 1
     this.run = {
       id,
       config,
@@ -96,6 +107,19 @@ export class RunGuard {
       this.charge.epoch = event.epoch
     }
     this.storeCharge()
+  }
+
+  /** @param step null when the worker is told to go on */
+  recordPause(step: number | null): void {
+    if (!this.run || !findDpSgd(this.run.config)) return
+    this.charge.pausedAt = step
+    this.storeCharge()
+  }
+
+  /** A run stays paid for only if its worker goes on from the very step at which it has paused. */
+  recordRestore(step: number | null): void {
+    if (step !== null && step === this.charge.pausedAt) return
+    this.charge = { run: this.charge.run, rho: 0, epoch: 0 }
   }
 
   /** Returns the term that the run breaks as it is now, or null. A run that trains is charged. */

@@ -206,6 +206,30 @@ describe('differential privacy', () => {
     expect(returned.types().at(-1), 'a repeated step is paid again').toBe('stop')
   })
 
+  test.each([
+    ['is not paid twice from its pause', 16, 16, 'running'],
+    ['is paid again from an earlier step', 16, 8, 'failed'],
+    ['is paid again if it had not paused', null, 16, 'failed'],
+  ])('a run that goes on %s', async (_, pausedAt, storedStep, phase) => {
+    const pages = await enterAll(['ada', 'ben', 'cy'])
+    choose(pages[1], { differentialPrivacy: true })
+    await start(pages, { ...noisy(), algorithm: { id: 'fedavg', localSteps: 4 } })
+    const { spentRho } = pages[1].coordinator.terms.get('pictures')
+    for (const page of pages) page.metric(createStep(page, 15))
+    if (pausedAt) {
+      await pages[0].coordinator.pause()
+      await world.settle()
+      pages[1].coordinator.onWorkerEvent({ type: 'paused', run: pages[1].run, step: pausedAt })
+    }
+    await stop(pages)
+    await world.continueRun(pages[0], storedStep, pages)
+    for (const page of pages) reportReady(page)
+    await world.settle()
+    expect(pages[0].state.phase).toBe(phase)
+    if (phase === 'failed') expect(pages[0].state.message).toContain('with the 4 of earlier runs')
+    expect(pages[1].coordinator.terms.get('pictures').spentRho).toBe(spentRho)
+  })
+
   test('a worker whose passes are used up does not return', async () => {
     const pages = await enterAll(['ada', 'ben', 'cy', 'dee'])
     choose(pages[3], { differentialPrivacy: true })

@@ -18,7 +18,11 @@ import {
 } from '../../engine/index.ts'
 import { readCheckpoint, writeCheckpoint } from '../checkpoint/checkpoint.ts'
 import { createSmallRunConfig } from '../gpu/small-run.fixture.ts'
-import { createWorkersFromModel, toTrainedModel } from '../model-files/models-of-runs.ts'
+import {
+  averageStates,
+  createWorkersFromModel,
+  toTrainedModel,
+} from '../model-files/models-of-runs.ts'
 import { summarizeRun } from '../results/summary.ts'
 import { createSimulation, saveAllWorkers } from '../simulation/simulation.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
@@ -98,6 +102,24 @@ const startOf = (config: RunConfig, seed = config.seed) =>
   )
 const HEAD = buildBaseModel(configOf({})).parameters.slice(-2)
 const headNames = HEAD.map(({ name }) => name)
+
+it.each<RunConfigInput>([{ weightStandardization: 'center' }, { personal: 'fedbn' }])(
+  'a checkpoint has the models of an evaluation at its step, with %j',
+  async (settings) => {
+    const config = configOf({
+      ...withStatistics,
+      algorithm: { id: 'd-sum', localSteps: 1 },
+      workers: 4,
+      ...settings,
+    })
+    const { workers, models } = await run({ ...config, steps: 4, evaluateEvery: 2 }, { until: 2 })
+    const { own, averaged } = await averageStates(config, workers)
+    expect(own).toEqual(models[0].own)
+    const errors = averaged.map((value, i) => Math.abs(value - models[0].averaged[i]))
+    expect(Math.max(...errors)).toBeLessThan(1e-4)
+    expect(averaged).not.toEqual(own)
+  },
+)
 
 describe('personal tensors', () => {
   it('differ between workers, and their bytes are not sent', async () => {

@@ -42,6 +42,7 @@ export interface RunWorkerOptions {
    * get that initial model.
    */
   startIsUnknown?: boolean
+  mayRepeatRounds?: TrainerOptions['mayRepeatRounds']
   transport: Transport
   /**
    * Set in a simulation, whose noise for differential privacy may follow from the seed. Otherwise

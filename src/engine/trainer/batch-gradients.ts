@@ -6,6 +6,7 @@
 
 import { stepsPerRound } from '../algorithms/index.ts'
 import type { ModelRunner } from '../backends/types.ts'
+import { secretStream } from '../base/random.ts'
 import type { Vector } from '../base/vector.ts'
 import { computeNoiseShare, findDpSgd } from '../protection/privacy.ts'
 import { findRoundEnd } from '../settings/rounds.ts'
@@ -53,6 +54,18 @@ export class BatchGradients {
     batches.skipTo?.(step)
     this.noiseOnlyUntilStep =
       findRoundEnd(config, step + 1) + config.maxStaleness * stepsPerRound(config)
+  }
+
+  /**
+   * With secure aggregation, a round that is repeated among other workers must not have the same
+   * batches: the difference of the two sums would be the missing worker's part. DP-SGD draws new
+   * noise instead, and pays for it.
+   */
+  skipToUnknownBatch(step: number): void {
+    const { config, batches } = this.options
+    if (findDpSgd(config)) return
+    const offset = Math.ceil((1 + secretStream().uniform()) * config.steps)
+    batches.skipTo?.((batches.takenCount ?? step) + offset)
   }
 
   private async writeGradient(

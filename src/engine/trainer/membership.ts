@@ -64,6 +64,7 @@ async function settleOnce(parts: TrainerParts): Promise<void> {
   await handOutModel(parts, agreement, averageOverStayed)
   await modelState.onRosterChange(progress.step, copyFromLeader)
   if (progress.joinKind !== 'stayed') gradients.skipBatchesUntil(progress.step)
+  if (options.restartFrom && options.mayRepeatRounds) gradients.skipToUnknownBatch(progress.step)
 
   const context = contexts.createForSettling(progress.step, averageOverStayed)
   clients?.forgetClientStates()

@@ -42,6 +42,12 @@ export async function saveWorker(
  */
 export async function saveForReturn(trainerParts: TrainerParts): Promise<WorkerState> {
   if (trainerParts.device.gradient.size <= LARGE_MODEL_SIZE) return saveWorker(trainerParts)
-  const firstPiece = await saveWorker(trainerParts, 0)
-  return { ...firstPiece, algorithm: { ...firstPiece.algorithm, values: {} }, evaluated: null }
+  return keepOnlyModel(await saveWorker(trainerParts, 0))
 }
+
+/** Turns the first piece of a state into a state of its own. */
+export const keepOnlyModel = (firstPiece: WorkerState): WorkerState => ({
+  ...firstPiece,
+  algorithm: { ...firstPiece.algorithm, values: {} },
+  evaluated: null,
+})

@@ -62,6 +62,8 @@ export interface TrainerOptions {
   savedState?: WorkerState
   /** Set for a worker that joins a run under way. */
   joinsAs?: JoinKind
+  /** Set in a continued run, whose workers may have trained beyond their checkpoint before. */
+  mayRepeatRounds?: boolean
   /**
    * The bytes that this worker had sent before it left the run. Its saved state may have an older
    * count, or be missing.

@@ -16,7 +16,7 @@ import {
 } from './document.ts'
 
 /** Must be increased whenever two versions would misunderstand each other. */
-export const ROOM_PROTOCOL = 34
+export const ROOM_PROTOCOL = 35
 /** Largest size of a message's JSON in bytes. Larger ones are neither sent nor read. */
 export const MAX_MESSAGE_TEXT_BYTES = 512 * 1024
 /** Largest size of a message from a peer that has not yet proved that it knows the secret. */

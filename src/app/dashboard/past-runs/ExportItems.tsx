@@ -39,6 +39,7 @@ interface ExportItemsProps {
   loadModel?(): Promise<TrainedModel | null>
   /** the worker whose model it is, if the run has personalized models */
   owner?: string
+  checkpointItem: ReactNode
   /** further items, which are listed under “More”, ahead of the file formats */
   children?: ReactNode
 }
@@ -49,6 +50,7 @@ export function ExportItems({
   model = null,
   loadModel,
   owner,
+  checkpointItem,
   children,
 }: ExportItemsProps) {
   const [{ config }] = useState(getRun)
@@ -93,6 +95,7 @@ export function ExportItems({
       >
         {exportTexts.safetensors(owner)}
       </ModelItem>
+      {checkpointItem}
       <Menu.Item onClick={() => void saveEverything()}>{exportTexts.everything}</Menu.Item>
       <Menu.Divider />
       <Menu.Item

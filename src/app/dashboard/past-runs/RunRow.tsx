@@ -1,19 +1,19 @@
 /*
  * One row of the table of stored runs, with the run's editable name, its results, and buttons to
- * replay, compare, export and delete it.
+ * continue, replay, compare, export and delete it.
  */
 
 import { ActionIcon, Group, Menu, Tooltip } from '@mantine/core'
-import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-react'
-import { type MouseEvent, useEffect, useState } from 'react'
-import type { TrainedModel } from '../../../engine/index.ts'
-import { buildRunFileName } from '../../base/download.ts'
+import { ChartSplineIcon, DownloadIcon, PlayIcon, StepForwardIcon, Trash2Icon } from 'lucide-react'
+import { type MouseEvent, useState } from 'react'
+import { logIgnored } from '../../../engine/index.ts'
 import { formatBytes, formatDateTime } from '../../base/format.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { formatStepCount } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { getTypedKey } from '../../base/widgets/typed-key.ts'
+import { useActions } from '../../lab/actions-context.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
 import { openAndPlayReplay } from '../../lab/past-runs/replay.ts'
 import { loadTrainedModel } from '../../lab/past-runs/stored-model.ts'
@@ -30,6 +30,7 @@ import { RunLineSample } from '../../record/past-runs/RunLineSample.tsx'
 import { formatRunScore } from '../../record/past-runs/stored-run.ts'
 import { ExportItems } from './ExportItems.tsx'
 import { isRepeatedClick, logFailure } from './run-actions.ts'
+import { findStoredCheckpoint, StoredCheckpointItem, useStoredModel } from './stored-exports.tsx'
 
 interface RunRowProps {
   run: ArchivedRun
@@ -59,7 +60,7 @@ export function RunRow({ run, difference, hasCheckpoint, onDelete }: RunRowProps
   if (simulated) facts.push(pageTexts.simulated)
   if (results.workersChanged || workers.some(({ lost }) => lost))
     facts.push(chartTexts.runs.workersChanged)
-  if (run.hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
+  if (run.hasModel || hasCheckpoint) facts.push(pastRunTexts.storedRuns.hasModel)
   if (hasCheckpoint) facts.push(pastRunTexts.storedRuns.hasCheckpoint)
   // The store's `earlierRuns` are the stored runs that are drawn in the charts for comparison, so
   // only those have a line style.
@@ -87,7 +88,7 @@ export function RunRow({ run, difference, hasCheckpoint, onDelete }: RunRowProps
         {formatBytes(results.sentBytes)}
       </td>
       <td>
-        <RunButtons run={run} onDelete={onDelete} />
+        <RunButtons run={run} hasCheckpoint={hasCheckpoint} onDelete={onDelete} />
       </td>
     </tr>
   )
@@ -123,7 +124,8 @@ function RunName({ run: { id, name } }: { run: ArchivedRun }) {
   )
 }
 
-function RunButtons({ run, onDelete }: Pick<RunRowProps, 'run' | 'onDelete'>) {
+function RunButtons({ run, hasCheckpoint, onDelete }: Omit<RunRowProps, 'difference'>) {
+  const { continueRun } = useActions()
   const { id, name } = run
   const isRunActive = useLab((state) => isActive(state.run))
   const isOnScreen = useLab((state) => state.run?.id === id)
@@ -137,8 +139,26 @@ function RunButtons({ run, onDelete }: Pick<RunRowProps, 'run' | 'onDelete'>) {
     const recording = await openWithProgress(name, (readOptions) => loadRecording(run, readOptions))
     if (recording) openAndPlayReplay(run, recording.metrics, recording.insight)
   }
+  const continueStoredRun = async () => {
+    const checkpoint = await findStoredCheckpoint(id)
+    // If continuing fails, the reason is already in the user's log.
+    if (checkpoint) await continueRun(checkpoint).catch(logIgnored('run', 'continuing a run'))
+  }
   return (
     <Group className="run-buttons" gap={2} justify="flex-end" wrap="nowrap">
+      {hasCheckpoint && (
+        <RunAction
+          label={
+            isRunActive
+              ? pastRunTexts.storedRuns.busy(name)
+              : pastRunTexts.storedRuns.continue(name)
+          }
+          disabled={isRunActive}
+          onClick={(event) => !isRepeatedClick(event) && logFailure(continueStoredRun())}
+        >
+          <StepForwardIcon size={15} />
+        </RunAction>
+      )}
       <RunAction
         label={isRunActive ? pastRunTexts.replay.busy : pastRunTexts.storedRuns.replay(name)}
         disabled={isRunActive}
@@ -180,17 +200,14 @@ function RunButtons({ run, onDelete }: Pick<RunRowProps, 'run' | 'onDelete'>) {
   )
 }
 
-/** The items of a run's export menu. Its model is loaded when the menu opens. */
 function StoredRunExports({ run }: { run: ArchivedRun }) {
-  const [trained, setTrained] = useState<TrainedModel | null>(null)
-  useEffect(() => logFailure(loadTrainedModel(run).then(setTrained)), [run])
-  const name = buildRunFileName(run.name, run.endedAtMs)
   return (
     <ExportItems
       getRun={() => run}
       loadRun={async () => ({ run, metrics: await loadMetrics(run) })}
       loadModel={() => loadTrainedModel(run)}
-      model={trained && { name, trained }}
+      model={useStoredModel(run.id)}
+      checkpointItem={<StoredCheckpointItem runId={run.id} />}
     />
   )
 }

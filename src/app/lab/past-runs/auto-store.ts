@@ -4,16 +4,10 @@
  */
 
 import { logIgnored } from '../../../engine/index.ts'
-import { isActive, type ShownRun } from '../../base/state.ts'
+import { isActive } from '../../base/state.ts'
 import { requestPersistentStorage } from '../../base/storage.ts'
-import { findStepReportedByAll, listLastSteps } from '../../record/past-runs/put-run.ts'
 import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
-import {
-  findInsight,
-  findModels,
-  type ShownModels,
-  useInsight,
-} from '../predictions/insight-store.ts'
+import { findInsight, findModels, useInsight } from '../predictions/insight-store.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { getArchive } from './open-archive.ts'
 import { stashRun } from './stashed-run.ts'
@@ -30,30 +24,21 @@ let lastWrite: Promise<void> = Promise.resolve()
 /** Resolves when the runs that have ended so far are stored. */
 export const waitUntilRunsStored = (): Promise<void> => lastWrite
 
-/**
- * Stores the metrics of a run that is still training in several tabs. Called when all its workers
- * have stored their checkpoint of this step.
- */
-export async function storeRunUnderWay(id: string, step: number): Promise<void> {
-  const isDoneWaiting = ({ run, metrics }: LabState) =>
-    run?.id !== id || findStepReportedByAll(listLastSteps(metrics), run.config) >= step
+/** Stores the metrics of a run in tabs, when this browser has stored its checkpoint of this step. */
+export async function storeRunAtStep(id: string, step: number): Promise<void> {
+  const hasMetrics = ({ run, metrics }: LabState) =>
+    run?.id !== id ||
+    run.workers.every(({ lost }, rank) => lost || (metrics.workers.get(rank)?.step ?? 0) >= step)
   const timeout = new AbortController()
   setTimeout(() => timeout.abort(), LATE_METRICS_TIMEOUT_MS)
-  await waitForState(isDoneWaiting, timeout.signal)
-  const { run, metrics, room } = useLab.getState()
-  if (run?.id !== id || !isActive(run)) return
-  const record = { ...toStoredRun(run, metrics, room, Date.now()), wasUnderWay: true }
+  await waitForState(hasMetrics, timeout.signal)
+  const { run, metrics, room, replay } = useLab.getState()
+  if (run?.id !== id || replay) return
+  const record = toStoredRun(run, metrics, room, Date.now())
+  if (isActive(run)) record.wasUnderWay = true
   lastWrite = lastWrite
     .then(() => storeRun(record, metrics, findInsight(id)))
-    .catch(logIgnored('storage', 'storing a run under way'))
-}
-
-/** Returns the models of a finished run's last step. */
-function findModelsToStore({ id, phase, config }: ShownRun): ShownModels | undefined {
-  if (phase !== 'finished') return undefined
-  const models = findModels(id)
-  const { maxStep } = useLab.getState().metrics
-  return models?.step === (config.stopAtTarget ? maxStep : config.steps) ? models : undefined
+    .catch(logIgnored('storage', 'storing a run at its checkpoint'))
 }
 
 /**
@@ -71,16 +56,20 @@ export function storeRunsAutomatically(): () => void {
     if (replay || !run) return
     // The server that has the database's code may be gone by the end of the run.
     void getArchive()
-    if (metrics.isEmpty) return
     const isUnderWay: boolean = isActive(run)
-    if (isUnderWay && run.simulation?.storedStep === undefined) return
+    if (metrics.isEmpty || (isUnderWay && run.simulation?.storedStep === undefined)) {
+      // A run that goes on is stored when it ends again, even without a further step.
+      storedVersion = ''
+      return
+    }
     const insight = findInsight(run.id)
-    const models = findModelsToStore(run)
+    // Under way, the checkpoint has the model.
+    const models = isUnderWay ? undefined : findModels(run.id)
     // A run under way is stored again at each new checkpoint, and an ended run when more metrics,
     // generated texts or its models have arrived.
     const checkpointStep = run.simulation?.storedStep
     const resultCounts = [metrics.receivedEventCount, insight?.texts?.length, models?.step]
-    const version = JSON.stringify([run.id, isUnderWay ? checkpointStep : resultCounts])
+    const version = JSON.stringify([run.id, checkpointStep, !isUnderWay && resultCounts])
     if (version === storedVersion) return
     storedVersion = version
     const record = toStoredRun(run, metrics, room, Date.now())

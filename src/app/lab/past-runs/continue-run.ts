@@ -14,8 +14,8 @@ import { useInsight } from '../predictions/insight-store.ts'
 import { showMetrics } from '../run/run-on-screen.ts'
 import type { SimulatedRun } from '../run/simulated-run.ts'
 import { addToLog, useLab } from '../store.ts'
-import { convertToSimulation } from './continue-in-tabs.ts'
 import { truncateMetrics, useInterruptedRun } from './interrupted.ts'
+import { loadDatabase } from './open-archive.ts'
 import { readRunFile } from './run-files.ts'
 import { loadRecording } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
@@ -37,10 +37,9 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
 }
 
 /**
- * Continues a run with simulated workers, from the checkpoint that the browser stored before its
- * page was closed.
+ * Continues a stored run with simulated workers.
  */
-export async function continueInterrupted(
+export async function continueSimulated(
   interruptedRun: InterruptedRun,
   simulation: SimulatedRun,
   applyExtras: (request: LaunchRequest) => Promise<LaunchRequest>,
@@ -60,7 +59,8 @@ export async function continueInterrupted(
     throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)
   }
   try {
-    if (interruptedRun.wasInTabs) await convertToSimulation(interruptedRun)
+    if (interruptedRun.wasInTabs)
+      await (await loadDatabase()).checkpoints.copyForSimulation(interruptedRun)
     simulation.continue(interruptedRun, releaseLock, userExamples)
   } catch (error) {
     releaseLock()

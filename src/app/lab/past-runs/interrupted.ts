@@ -5,11 +5,11 @@
  */
 
 import { create } from 'zustand'
+import { findUserData } from '../../../engine/index.ts'
 import { getLockManager, isRunIdle } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { findStepReportedByAll } from '../../record/past-runs/put-run.ts'
-import type { StoredRun } from '../../record/past-runs/stored-run.ts'
+import { hasDiverged, type StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { waitUntilRunsStored } from './auto-store.ts'
@@ -25,18 +25,16 @@ export const useInterruptedRun = create<{ interrupted: InterruptedRun | null }>(
 const ASSUME_IDLE_AFTER_MS = 60_000
 
 /**
- * Looks for interrupted runs now, when the run on screen ends or changes, when a run is added or
- * deleted, and when the user returns to this tab, since another may have continued a run meanwhile.
+ * Looks for interrupted runs now, when the run on screen ends or changes, when a stored run
+ * changes, and when the user returns to this tab, since another may have continued a run meanwhile.
  */
 export function watchInterruptedRuns(): void {
   useLab.subscribe(({ run }, { run: previousRun }) => {
     const hasChanged = run?.id !== previousRun?.id || run?.phase !== previousRun?.phase
     if (hasChanged && !isActive(run)) refreshInterruptedOffer()
   })
-  useStoredRuns.subscribe(({ runs }, previous) => {
-    const hasOtherRuns = previous.runs && runs?.length !== previous.runs.length
-    // Another tab may have renamed the offered run, or stored its model.
-    if (hasOtherRuns || useInterruptedRun.getState().interrupted) refreshInterruptedOffer()
+  useStoredRuns.subscribe((_, previous) => {
+    if (previous.runs && !isActive(useLab.getState().run)) refreshInterruptedOffer()
   })
   document.addEventListener('visibilitychange', () => !document.hidden && refreshInterruptedOffer())
   refreshInterruptedOffer()
@@ -55,10 +53,11 @@ export function refreshInterruptedOffer(): void {
 
 /**
  * Prefers the run on screen. A stopped run that the user has left behind for a newer one is offered
- * only there, when it is opened under "Runs".
+ * only there, and in its row under "Runs". A run that has diverged would diverge again.
  */
 async function chooseRunToOffer(): Promise<InterruptedRun | null> {
-  const candidates = await listInterruptedRuns()
+  const interruptedRuns = await listInterruptedRuns()
+  const candidates = interruptedRuns.filter(({ run }) => !run.isDismissed && !hasDiverged(run))
   if (candidates.length === 0) return null
   const newestId = (await loadNewestRun())?.id
   const shownId = useLab.getState().run?.id
@@ -77,44 +76,30 @@ export async function listInterruptedRuns(): Promise<InterruptedRun[]> {
   if (!(await hasArchive())) return []
   // The checkpoints of earlier releases are there once the archive is open.
   await getArchive()
-  const { simulationCheckpoints, commonCheckpoints, deleteReplacedCheckpoints } =
-    await loadDatabase()
+  const { checkpoints, deleteReplacedCheckpoints, listRunsWithCheckpoint } = await loadDatabase()
   const hasLocks = (await getLockManager()) !== null
   const interruptedRuns: InterruptedRun[] = []
-  for (const store of [simulationCheckpoints, commonCheckpoints])
-    for (const id of await store.listRuns()) {
-      if (!(await isRunIdle(id))) continue
-      // A tab updates the run's record when the run ends, so that is read last.
-      await waitUntilRunsStored()
-      const run = await loadRecord(id)
-      // Checkpoints without a record stay, because a newer release may have written that.
-      if (!run || run.deletedAtMs !== undefined) continue
-      if (!hasLocks && !run.wasStopped && !isProbablyIdle(run)) continue
-      if (await deleteReplacedCheckpoints(id)) continue
-      // This page has the result in its memory.
-      if (run.end === 'finished' && wasStorageRefused(id)) continue
-      const step = chooseCheckpointStep(await store.listWholeSteps(id, run.config.workers), run)
-      if (step !== null) interruptedRuns.push({ run, step, wasInTabs: store === commonCheckpoints })
-    }
+  for (const id of await listRunsWithCheckpoint()) {
+    const isIdle = await isRunIdle(id)
+    // A tab updates the run's record when the run ends, so that is read last.
+    await waitUntilRunsStored()
+    const run = await loadRecord(id)
+    // Checkpoints without a record stay, because a newer release may have written that.
+    if (!run || run.deletedAtMs !== undefined) continue
+    // The tabs of a stopped run keep its lock until they have stored their states.
+    if (!run.wasStopped && !(isIdle && (hasLocks || isProbablyIdle(run)))) continue
+    // This page has the result in its memory.
+    if (run.end === 'finished' && wasStorageRefused(id)) continue
+    if (run.end === 'finished') await deleteReplacedCheckpoints(id)
+    const checkpoint = await checkpoints.findCheckpoint(run)
+    if (checkpoint) interruptedRuns.push(checkpoint)
+  }
   return interruptedRuns.sort((a, b) => b.run.endedAtMs - a.run.endedAtMs)
 }
 
-/**
- * Returns the newest checkpoint step that the stored metrics have reached, which avoids a gap in
- * the curves. Metrics are stored a moment after the checkpoints, so they may not have reached the
- * newest one. If they have reached none, returns the newest checkpoint step.
- */
-function chooseCheckpointStep(
-  checkpointSteps: number[],
-  { config, coverage, figures }: StoredRun,
-): number | null {
-  if (checkpointSteps.length === 0) return null
-  const lastStepWithMetrics = coverage
-    ? findStepReportedByAll(coverage.lastSteps, config)
-    : figures.steps
-  const stepsWithMetrics = checkpointSteps.filter((step) => step <= lastStepWithMetrics)
-  return Math.max(...(stepsWithMetrics.length > 0 ? stepsWithMetrics : checkpointSteps))
-}
+/** Whether simulated workers can go on from a checkpoint. Own data stays in the tabs that have it. */
+export const canSimulate = ({ run: { config }, wasInTabs, members, isWhole }: InterruptedRun) =>
+  !wasInTabs || (isWhole && members.length === config.workers && !findUserData(config))
 
 /**
  * Guesses whether no other tab still trains a run, for browsers without Web Locks. That is assumed
@@ -126,12 +111,9 @@ function isProbablyIdle({ endedAtMs: storedAtMs }: StoredRun): boolean {
   return navigation?.type === 'reload' || Date.now() - storedAtMs > ASSUME_IDLE_AFTER_MS
 }
 
-/** Gives up the run that the page offers to continue, and offers the next one. */
-export async function discardInterrupted({ run }: InterruptedRun): Promise<void> {
-  const { deleteCheckpoints } = await loadDatabase()
-  await deleteCheckpoints(run.id)
-  refreshInterruptedOffer()
-}
+/** Ends the offer to continue a run, which can still go on from its row under "Runs". */
+export const dismissInterrupted = async ({ run }: InterruptedRun): Promise<void> =>
+  (await getArchive()).update(run.id, { isDismissed: true })
 
 /** Returns a copy of the metrics that ends at `step`. */
 export function truncateMetrics(metrics: MetricsStore, step: number): MetricsStore {

@@ -1,66 +1,88 @@
 /*
- * Watches a run that trains in the tabs of a room: holds the run's Web Lock while it trains,
- * stores its record ahead of its first checkpoint, and tells the user if it gets none. In a
- * `RunStatus`, `run` is the run's id, and `roster.members` are the ids of the tabs that train now.
+ * Connects the runs of a room with this browser's storage: holds a run's Web Lock while it trains,
+ * stores its record with each checkpoint, and gives a run that goes on its state and its curves. In a
+ * `RunStatus`, `run` is the run's id.
  */
 
 import {
-  explainNoCheckpoints,
-  hasOriginalWorkers,
   isActive,
   type RunStatus,
   readRoomPlan,
   type Tab,
+  type WorkerEvent,
 } from '../../../cluster/index.ts'
+import { logIgnored, sleep } from '../../../engine/index.ts'
 import { queueForRunLock } from '../../base/locks.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { addToLog } from '../store.ts'
-import { storeRunUnderWay, waitUntilRunsStored } from './auto-store.ts'
-import { refreshInterruptedOffer } from './interrupted.ts'
+import { storeRunAtStep, waitUntilRunsStored } from './auto-store.ts'
+import { refreshInterruptedOffer, truncateMetrics } from './interrupted.ts'
+import { loadDatabase } from './open-archive.ts'
+import { loadMetrics, loadRecord } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
-interface ActiveRun {
-  id: string
-  leaveLockQueue(): void
-  lastLoggedReason: string | null
-  awaitsFirstCheckpoint: boolean
+/** How long a stopped run stays locked while this tab's worker is being stored. */
+const MAX_LAST_WRITE_MS = 4_000
+
+let endWaitForLastWrite = () => {}
+
+/** Called when the training thread has stored its worker's state, or has failed to. */
+export function onStateStored(event: Extract<WorkerEvent, { type: 'stored' | 'unstored' }>): void {
+  endWaitForLastWrite()
+  if (event.type === 'unstored')
+    addToLog('warning', pastRunTexts.interrupted.roomRunNotStored(event.message))
+  else if (!event.awaitsOthers) void storeRunAtStep(event.run, event.step)
 }
 
-export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
-  let activeRun: ActiveRun | null = null
+export function watchRoomCheckpoints(tab: Tab): void {
+  const { room, coordinator } = tab
+  coordinator.offerStoredStates(async (status, worker) => {
+    const run = await loadRecord(status.run)
+    if (!run) return null
+    const exampleCount = tab.findOwnExamples(status.config, worker)?.labels.length
+    return (await loadDatabase()).checkpoints.findOwnState(run, status, worker, exampleCount)
+  })
 
-  function explainIfNotStored({ config, facts, roster, workers }: RunStatus): string | null {
-    if (!hasOriginalWorkers({ config, roster, workers }))
-      return pastRunTexts.interrupted.workersDiffer(config.workers)
-    const { tabs } = coordinator.getState()
-    const browsers = roster.members.map((id) => tabs.get(id)?.browser ?? null)
-    const reason = explainNoCheckpoints({ config, parameters: facts?.parameters ?? 0, browsers })
-    return reason && pastRunTexts.interrupted.cannotContinue(reason)
-  }
-
-  coordinator.subscribe(() => {
+  let activeRun: { status: RunStatus; leaveLockQueue(): void } | null = null
+  coordinator.subscribe(({ participates }) => {
     const status = readRoomPlan(room.getState()).run
-    const activeId = status && isActive(status) ? status.run : null
-    if (activeRun && activeRun.id !== activeId) {
-      activeRun.leaveLockQueue()
-      void waitUntilRunsStored().then(refreshInterruptedOffer)
+    const activeStatus = status && isActive(status) ? status : null
+    if (activeRun && !isSameStart(activeRun.status, activeStatus)) {
+      void unlockRun(activeRun.leaveLockQueue, participates && activeRun.status.phase === 'paused')
       activeRun = null
     }
-    if (!status || activeId === null) return
-    activeRun ??= {
-      id: activeId,
-      leaveLockQueue: queueForRunLock(activeId),
-      lastLoggedReason: null,
-      awaitsFirstCheckpoint: status.checkpointAt === undefined,
-    }
-    // The workers' states have no settings, so they could not continue without the run's record.
-    if (activeRun.awaitsFirstCheckpoint && status.checkpointAt !== undefined) {
-      activeRun.awaitsFirstCheckpoint = false
-      void storeRunUnderWay(activeId, 0)
-    }
-    const areAllPresent = status.roster.members.every((id) => coordinator.getState().tabs.has(id))
-    if (status.phase === 'preparing' || !areAllPresent) return
-    const reason = explainIfNotStored(status)
-    if (reason && reason !== activeRun.lastLoggedReason) addToLog('info', reason)
-    activeRun.lastLoggedReason = reason
+    if (!activeStatus) return
+    if (!activeRun)
+      addStoredMetrics(tab, activeStatus).catch(logIgnored('storage', 'reading earlier metrics'))
+    activeRun ??= { status: activeStatus, leaveLockQueue: queueForRunLock(activeStatus.run) }
+    activeRun.status = activeStatus
   })
+}
+
+const isSameStart = (status: RunStatus, other: RunStatus | null) =>
+  status.run === other?.run && status.continued?.roster === other.continued?.roster
+
+async function unlockRun(leaveLockQueue: () => void, isBeingStored: boolean): Promise<void> {
+  if (isBeingStored) {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    endWaitForLastWrite = resolve
+    await Promise.race([promise, sleep(MAX_LAST_WRITE_MS)])
+  }
+  await waitUntilRunsStored()
+  leaveLockQueue()
+  refreshInterruptedOffer()
+}
+
+/** Puts the curves of a continued run back, as far as this browser has them. */
+async function addStoredMetrics({ room, coordinator }: Tab, status: RunStatus): Promise<void> {
+  const run = status.continued && (await loadRecord(status.run))
+  if (!run || !status.continued) return
+  const { step } = status.continued
+  // The steps after the checkpoint will be measured again.
+  const metrics = truncateMetrics(await loadMetrics(run), step)
+  if (!isSameStart(status, readRoomPlan(room.getState()).run)) return
+  coordinator.addEarlierEvents(metrics.events(), run.config)
+  if (status.phase === 'preparing')
+    addToLog('info', pastRunTexts.checkpoint.opened(run.name, formatStep(run.config, step)))
+  await storeRunAtStep(run.id, 0)
 }

@@ -8,6 +8,7 @@ import {
   NotMetricsError,
   readCheckpoint,
   readSafetensors,
+  readSavedWorker,
   type SimulatedWorkerState,
   writeCheckpoint,
 } from '../../../cluster/index.ts'
@@ -27,40 +28,53 @@ import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
 import { openWithProgress } from '../../record/past-runs/opening.ts'
 import {
-  formatRunTitle,
+  type StoredRun,
   toImportedRun,
   toMetricHeader,
   toStoredRun,
 } from '../../record/past-runs/stored-run.ts'
+import type { InterruptedRun } from '../action-types.ts'
 import { changeWithUndo, leaveStartPage } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
+import { truncateMetrics } from './interrupted.ts'
+import { loadDatabase } from './open-archive.ts'
 import { addStoredModels, openAndPlayReplay } from './replay.ts'
-import { loadInsight, loadRecord, restoreRun, storeRun } from './stored-runs.ts'
+import { loadInsight, loadMetrics, loadRecord, restoreRun, storeRun } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 export const isCheckpointFile = ({ name }: File) => /\.npz$/i.test(name)
 
-/**
- * Downloads the run on screen, with its workers, settings and metrics, as a file from which it can
- * continue.
- */
+/** Downloads the run on screen as a file from which it can continue. */
 export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void> {
   const { run, metrics, room } = useLab.getState()
-  if (!run) return
-  const packedMetrics = await packMetrics(
-    toMetricHeader(toStoredRun(run, metrics, room, Date.now())),
-    metrics,
-  )
-  const { id, config, simulation } = run
+  if (run) await downloadCheckpoint(toStoredRun(run, metrics, room, Date.now()), metrics, workers)
+}
+
+/** Downloads a whole checkpoint that this browser has stored. */
+export async function downloadStoredCheckpoint(checkpoint: InterruptedRun): Promise<void> {
+  const { run, step, stored } = checkpoint
+  const savedWorkers = await (await loadDatabase()).checkpoints.loadWorkers(checkpoint)
+  const workers = await Promise.all(stored.map((rank) => readSavedWorker(savedWorkers, rank)))
+  const metrics = truncateMetrics(await loadMetrics(run), step)
+  await downloadCheckpoint(run, metrics, workers as SimulatedWorkerState[])
+}
+
+async function downloadCheckpoint(
+  run: StoredRun,
+  metrics: MetricsStore,
+  workers: SimulatedWorkerState[],
+): Promise<void> {
+  const packedMetrics = await packMetrics(toMetricHeader(run), metrics)
+  const { id, name, config, simulated } = run
   const pieces = await writeCheckpoint({
     run: id,
-    simulated: simulation !== null,
+    simulated,
     config,
     workers,
     events: [...metrics.notes, ...metrics.lastEvents()],
     metrics: packedMetrics,
   })
-  const baseName = buildRunFileName(formatRunTitle(config), Date.now())
+  const baseName = buildRunFileName(name, Date.now())
   downloadFile(`${baseName} ${getProgressUnit(config)} ${metrics.maxStep}.npz`, new Blob(pieces))
 }
 

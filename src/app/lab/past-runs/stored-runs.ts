@@ -6,6 +6,7 @@
 import { create } from 'zustand'
 import { logIgnored } from '../../../engine/index.ts'
 import { withStorageTimeout } from '../../base/database.ts'
+import { isEmbedded } from '../../base/embedded.ts'
 import { queryLiveRuns } from '../../base/locks.ts'
 import { tabStorage } from '../../base/storage.ts'
 import type { RunFiles, RunModels } from '../../record/database/schema.ts'
@@ -16,7 +17,13 @@ import type { ReadOptions } from '../../record/past-runs/opening.ts'
 import { putRun } from '../../record/past-runs/put-run.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
-import { getArchive, hasArchive, waitForArchive, warnNotStored } from './open-archive.ts'
+import {
+  getArchive,
+  hasArchive,
+  loadDatabase,
+  waitForArchive,
+  warnNotStored,
+} from './open-archive.ts'
 import { pastRunTexts } from './texts.ts'
 
 interface StoredRuns {
@@ -150,8 +157,17 @@ export const loadMetrics = async (run: ArchivedRun): Promise<MetricsStore> =>
 export const loadResults = async (run: ArchivedRun): Promise<MetricsStore> =>
   unpackResults((await loadRunFiles(run)).metrics)
 
-export const loadModels = async (id: string): Promise<RunModels | undefined> =>
-  (await getArchive()).models(id)
+/** Loads a run's latest models: those of its last evaluation, or of its checkpoint if that is later. */
+export async function loadModels(id: string): Promise<RunModels | undefined> {
+  const archive = await getArchive()
+  const [run, models] = await Promise.all([archive.get(id), archive.models(id)])
+  if (!run || isEmbedded) return models
+  const { checkpoints } = await loadDatabase()
+  const laterModels = await checkpoints
+    .loadModelsAfter(run, models?.step ?? -1)
+    .catch(logIgnored('storage', 'reading the model of a checkpoint', null))
+  return laterModels ?? models
+}
 
 export const renameRun = async (id: string, name: string): Promise<void> =>
   (await getArchive()).update(id, { name })

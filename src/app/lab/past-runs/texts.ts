@@ -39,6 +39,8 @@ export const pastRunTexts = {
       'Accuracy of the averaged model at the last evaluation; for a regression its R², and for text its test loss in bits per character',
     sentHint: 'Upload per worker, on average',
     nameInputLabel: (name: string) => `Name of “${name}”`,
+    continue: (name: string) => `Continue “${name}”`,
+    busy: (name: string) => `A run is in progress. Stop it before you continue “${name}”.`,
     replay: (name: string) => `Replay “${name}”`,
     compare: (name: string) => `Show the lines of “${name}” in the charts`,
     onScreen: (name: string) => `“${name}” is on screen`,
@@ -65,8 +67,9 @@ export const pastRunTexts = {
   },
   checkpoint: {
     save: 'Save checkpoint (.npz)',
-    unsaveable:
-      'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
+    none: 'This browser has no checkpoint of this run. A finished run keeps only its model',
+    notWhole:
+      'A checkpoint file needs the states of all workers, and this browser lacks some. Continue the run under “Runs”, or take its model',
     opened: (file: string, position: string) => `Continuing ${file} after ${position}.`,
   },
   /** a run that was stopped, or ended with its page */
@@ -76,23 +79,15 @@ export const pastRunTexts = {
       `“${name}” was interrupted. Continue from ${position} of ${formatCount(steps)}?`,
     continue: 'Continue',
     continueSimulated: 'Continue simulated',
-    needsTabs: (needed: number, open: number) =>
-      `It needs ${needed} ${needed === 1 ? 'tab' : 'tabs'}, and this room has ${open}.`,
+    hadTabs: (earlier: number, open: number) =>
+      `It had ${earlier} tabs, and this room has ${open}.`,
     openTabs: (missing: number) =>
       `Open ${missing} more ${missing === 1 ? 'tab' : 'tabs'} and continue`,
     oneTabPerClick: 'If the browser opens only one, press the button there again.',
-    hostIsElsewhere:
-      'The host of this room is in another browser, which does not have this run. Continue it simulated, or leave the room.',
-    workersDiffer: (count: number) =>
-      `This run gets no checkpoints, because it does not have exactly the ${count} workers with which it began. An earlier one stays.`,
-    cannotContinue: (reason: string) =>
-      `This run cannot continue once all its tabs are closed, because ${reason}.`,
     roomRunNotStored: (reason: string) =>
       `This run could not be stored: ${reason}. It trains on, but cannot continue from here once all its tabs are closed.`,
-    discard: 'Discard',
-    discardHint: 'The run cannot continue then. What it has measured stays in the “Runs” view',
-    discarded: (name: string) =>
-      `“${name}” will not continue. What it has measured is in the “Runs” view.`,
+    dismiss: 'Not now',
+    dismissHint: 'The run can still continue from its row under “Runs”',
     alreadyContinued: 'Another tab has already continued this run.',
     dataMissing: (examplesNoun: string, trainedCount: number, availableCount: number) =>
       `This run learned from ${formatCount(trainedCount)} ${examplesNoun === 'passages' ? 'passages of text' : examplesNoun} of your own, and this tab has ${formatCount(availableCount)}. Bring back the same ones to continue it.`,

@@ -65,9 +65,11 @@ export function syncRunToStore(
     }
     const run = reuseIfEqual(previousRun, updatedRun)
     if (run === previousRun) return
-    if (run?.id !== previousRun?.id) {
-      // The previous run stays in the charts for comparison.
-      if (run && previousRun) compareWithNext(previousRun, useLab.getState().metrics)
+    const isAnotherRun = run?.id !== previousRun?.id
+    // The previous run stays in the charts for comparison.
+    if (isAnotherRun && run && previousRun) compareWithNext(previousRun, useLab.getState().metrics)
+    // A run that goes on gets its metrics up to its checkpoint from the storage.
+    if (isAnotherRun || (isActive(run) && !isActive(previousRun))) {
       useLab.setState({ metrics: new MetricsStore(), metricsVersion: 0 })
       if (isActive(run)) showScreenOfRun(run)
     }
@@ -94,7 +96,7 @@ export function syncRunToStore(
   coordinator.subscribe(({ run, participates }) => {
     const isTraining: boolean = isActive(run)
     const isNewRun = isTraining && run?.id !== lastRoomRunId
-    lastRoomRunId = run?.id ?? null
+    lastRoomRunId = run && isTraining ? run.id : null
     const state = useLab.getState()
     const isOwnTab = (id: string) => state.room.tabs.some((tab) => tab.self && tab.id === id)
     if (!run || run.workers.some(({ id }) => isOwnTab(id))) declinedRunId = null

@@ -97,7 +97,7 @@ export class SimulatedRun implements SimulationControls {
    * @throws RunRefused while the training thread is in a run
    */
   continue(
-    { run, step }: InterruptedRun,
+    { run, step }: Pick<InterruptedRun, 'run' | 'step'>,
     releaseLock: () => void,
     userExamples?: SimulateCommand['userExamples'],
   ): void {
@@ -204,6 +204,11 @@ export class SimulatedRun implements SimulationControls {
     if (event.type === 'insight') return this.listener?.onInsight(event.run, event.insight)
     if (event.type === 'metrics') return this.onMetrics(state, event.events)
     if (event.type === 'saved') return this.resolveSave?.(event.workers)
+    // The checkpoint of the step at which a run was stopped is written after that.
+    if (event.type === 'stored') {
+      const simulation = { backend: null, preparing: null, ...state.simulation }
+      return this.updateState({ simulation: { ...simulation, storedStep: event.step } })
+    }
     if (!this.active) return
     switch (event.type) {
       case 'progress':
@@ -228,19 +233,6 @@ export class SimulatedRun implements SimulationControls {
       case 'paused':
         // Without a request from the user, the workers have only paused to be saved.
         if (this.isPauseRequested) this.updateState({ phase: 'paused' })
-        break
-      /**
-       * 'stored' and 'unstored' say whether a checkpoint could be written to the browser's storage.
-       */
-      case 'stored':
-        this.updateState({
-          simulation: {
-            backend: null,
-            preparing: null,
-            ...state.simulation,
-            storedStep: event.step,
-          },
-        })
         break
       case 'unstored':
         addToLog('warning', pastRunTexts.interrupted.notStored(event.message))

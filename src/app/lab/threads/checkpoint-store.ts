@@ -5,7 +5,7 @@
 
 import {
   type CheckpointFileStore,
-  isCheckpointSuperseded,
+  isStepSuperseded,
   openCheckpoint,
 } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
@@ -27,14 +27,14 @@ const withWriteTimeout = <T>(writing: Promise<T>) => withStorageTimeout(writing,
 const { checkpointFiles, checkpointPieces } = database
 
 export const simulationCheckpoints: CheckpointFileStore = {
-  listRuns: async () => [...new Set((await listFiles()).map(({ run }) => run))],
-  listWholeSteps: listCompleteSteps,
   async write({ run, step, bytes }, pieces) {
     const completeSteps = await listCompleteSteps(run)
     if (completeSteps.includes(step)) return
     const runFiles = (await listFiles()).filter((file) => file.run === run)
+    // A file has the states of all workers, so it counts as the only part of its step.
+    const parts = completeSteps.map((step) => ({ step, worker: 0 }))
     for (const file of runFiles)
-      if (!file.complete || isCheckpointSuperseded(file.step, completeSteps, step))
+      if (!file.complete || isStepSuperseded(parts, file.step, step))
         await withWriteTimeout(deleteByKeyPrefix(run, file.step))
     try {
       const file = { run, step, complete: false }
@@ -64,7 +64,6 @@ export const simulationCheckpoints: CheckpointFileStore = {
     const { readWorker } = await openCheckpoint(file)
     return readWorker
   },
-  delete: (run) => withStorageTimeout(deleteByKeyPrefix(run)),
 }
 
 /** Rejects if the browser blocks storage. */
@@ -76,12 +75,12 @@ export async function openCheckpointStore(): Promise<CheckpointFileStore> {
 /** Reading waits while a finished run is written, so it gets as much time. */
 const listFiles = () => withWriteTimeout(checkpointFiles.toArray())
 
-async function listCompleteSteps(run: string): Promise<number[]> {
+export async function listCompleteSteps(run: string): Promise<number[]> {
   const files = await listFiles()
   return files.filter((file) => file.run === run && file.complete).map(({ step }) => step)
 }
 
-function deleteByKeyPrefix(...prefix: [run: string, step?: number]): Promise<void> {
+function deleteByKeyPrefix(...prefix: [run: string, step: number]): Promise<void> {
   return database.transaction('rw', checkpointFiles, checkpointPieces, async () => {
     await selectByPrefix(checkpointFiles, ...prefix).delete()
     await selectByPrefix(checkpointPieces, ...prefix).delete()

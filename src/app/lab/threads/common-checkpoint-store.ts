@@ -1,45 +1,46 @@
 /*
  * Stores *common checkpoints* in IndexedDB, which all tabs of a browser share. Each tab of a run
- * stores its own worker's state as one *part*, and the checkpoint of a step is *whole* when all
- * parts are there. Each change is one transaction, so a crash cannot delete an old checkpoint
- * without storing the new part.
+ * stores its own worker's state as one *part*. Each change is one transaction, so a crash cannot
+ * delete an old checkpoint without storing the new part.
  */
 
 import {
   type CheckpointPart,
-  type CheckpointStore,
-  isCheckpointSuperseded,
-  listWholeSteps,
+  hasAllLocalParts,
+  isStepSuperseded,
   type StoreCheckpointPart,
 } from '../../../cluster/index.ts'
 import { withStorageTimeout } from '../../base/database.ts'
 import { describeStorageError } from '../../base/storage.ts'
 import { selectByPrefix } from '../../record/database/checkpoints.ts'
-import { type CheckpointKey, database } from '../../record/database/schema.ts'
+import { database } from '../../record/database/schema.ts'
 
 const TIMEOUT_MS = 30_000
 
 const { checkpointParts } = database
 
-async function listParts(run: string): Promise<CheckpointPart[]> {
+/** @param initialWorkers those with which the run began, as in all checkpoints of release 0.6.0 */
+export async function listParts(
+  run: string,
+  initialWorkers: number[] = [],
+): Promise<CheckpointPart[]> {
   const keys = await selectByPrefix(checkpointParts, run).primaryKeys()
-  return keys.map(([, step, worker]: CheckpointKey) => ({ step, worker }))
+  return keys.map(([, step, worker, members = initialWorkers]) => ({ step, worker, members }))
 }
 
-export const storeCheckpointPart: StoreCheckpointPart = async ({
-  run,
-  worker,
-  workerCount,
-  state,
-}) => {
+/** Loads the states of a step, or that of one worker, in the order of their numbers. */
+export const loadParts = (...prefix: [run: string, step: number, worker?: number]) =>
+  selectByPrefix(checkpointParts, ...prefix).toArray()
+
+export const storeCheckpointPart: StoreCheckpointPart = async ({ run, worker, members, state }) => {
   const putAndPrune = async () => {
-    await checkpointParts.put(state, [run, state.steps, worker])
+    await selectByPrefix(checkpointParts, run, state.steps, worker).delete()
+    await checkpointParts.put(state, [run, state.steps, worker, members])
     const parts = await listParts(run)
-    const wholeSteps = listWholeSteps(parts, workerCount)
-    for (const part of parts)
-      if (isCheckpointSuperseded(part.step, wholeSteps, state.steps))
-        await checkpointParts.delete([run, part.step, part.worker])
-    return { isWhole: wholeSteps.includes(state.steps) }
+    for (const step of new Set(parts.map(({ step }) => step)))
+      if (isStepSuperseded(parts, step, state.steps))
+        await selectByPrefix(checkpointParts, run, step).delete()
+    return { awaitsOthers: !hasAllLocalParts(parts, state.steps) }
   }
   try {
     const writing = database.transaction('rw', checkpointParts, putAndPrune)
@@ -48,19 +49,3 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
     throw new Error(await describeStorageError(error), { cause: error })
   }
 }
-
-export const commonCheckpoints = {
-  async listRuns() {
-    const keys = await withStorageTimeout(checkpointParts.toCollection().primaryKeys(), TIMEOUT_MS)
-    return [...new Set(keys.map(([run]) => run))]
-  },
-  listWholeSteps: async (run, workerCount) =>
-    listWholeSteps(await withStorageTimeout(listParts(run), TIMEOUT_MS), workerCount),
-  async load(run, step) {
-    const states = await selectByPrefix(checkpointParts, run, step).toArray()
-    return states.length > 0 ? states : null
-  },
-  async delete(run) {
-    await selectByPrefix(checkpointParts, run).delete()
-  },
-} satisfies CheckpointStore

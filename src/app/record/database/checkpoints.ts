@@ -3,7 +3,7 @@
 import type { Table } from 'dexie'
 import { database } from './schema.ts'
 
-type KeyPrefix = [run: string, step?: number]
+type KeyPrefix = [run: string, step?: number, index?: number]
 
 export const checkpointTables = [
   database.checkpointFiles,
@@ -11,9 +11,9 @@ export const checkpointTables = [
   database.checkpointParts,
 ]
 
-/** Selects the rows whose key has this prefix. In IndexedDB, an array sorts after all numbers. */
+/** Selects the rows whose key has this prefix. In IndexedDB, arrays sort after numbers. */
 export const selectByPrefix = <Row, Key>(table: Table<Row, Key>, ...prefix: KeyPrefix) =>
-  table.where(':id').between(prefix, [...prefix, []])
+  table.where(':id').between(prefix, [...prefix, [[]]])
 
 /** Deletes all checkpoints of a run. Within another transaction, it becomes a part of that. */
 export function deleteCheckpoints(runId: string): Promise<void> {

@@ -5,7 +5,7 @@ import { database } from './schema.ts'
 
 /** IndexedDB does not know the size of a value, so this reads the run, one value at a time. */
 export async function measureRunBytes(runId: string): Promise<number> {
-  const parts: Collection[] = [
+  const parts: Collection<unknown, unknown>[] = [
     database.metrics.where(':id').equals(runId),
     database.models.where(':id').equals(runId),
     selectByPrefix(database.checkpointPieces, runId),

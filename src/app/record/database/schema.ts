@@ -16,6 +16,8 @@ import type { RecordedInsight } from '../predictions/recorded-insight.ts'
 export interface RunRecord extends StoredRun {
   /** set while the run is in the trash */
   deletedAtMs?: number
+  /** set if the page is not to offer by itself to continue the run */
+  isDismissed?: boolean
 }
 
 /** The large parts of a run, which are read only when they are needed. */
@@ -29,7 +31,7 @@ export interface RunFiles {
   insight: RecordedInsight | null
 }
 
-/** The final weights of one worker's local model (`own`) and of the averaged model. */
+/** The last evaluated weights of one worker's local model (`own`) and of the averaged model. */
 export type RunModels = Extract<Insight, { type: 'models' }>
 
 /** The checkpoint of a simulated run is a file that is written in pieces. */
@@ -42,6 +44,8 @@ export interface CheckpointFile {
 
 /** Identifies a piece of a checkpoint file, or a worker's state in a common checkpoint. */
 export type CheckpointKey = [run: string, step: number, index: number]
+/** `members` are the workers that trained together. The states of release 0.6.0 lack them. */
+type PartKey = CheckpointKey | [...CheckpointKey, members: number[]]
 
 export type ItemKind =
   'images' | 'texts' | 'table' | 'network' | 'lesson' | 'answers' | 'comparison' | 'run-examples'
@@ -68,7 +72,7 @@ interface Tables {
   checkpointFiles: Table<CheckpointFile, [run: string, step: number]>
   checkpointPieces: Table<Uint8Array<ArrayBuffer>, CheckpointKey>
   /** the states of a run in tabs, each of which stores its own worker */
-  checkpointParts: Table<WorkerState, CheckpointKey>
+  checkpointParts: Table<WorkerState, PartKey>
   items: Table<ItemRecord, ItemId>
   itemValues: Table<unknown, ItemId>
 }

@@ -16,7 +16,7 @@ export interface ArchivedRun extends RunRecord {
 }
 
 /** What the user can change about a run. A `deletedAtMs` of undefined restores it. */
-type RunChanges = Partial<Pick<RunRecord, 'name' | 'deletedAtMs'>>
+type RunChanges = Partial<Pick<RunRecord, 'name' | 'deletedAtMs' | 'isDismissed'>>
 
 export interface RunArchive {
   /** Lists all runs, or the `count` newest, newest first. Those in the trash are among them. */

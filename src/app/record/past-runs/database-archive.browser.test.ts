@@ -29,7 +29,12 @@ it('keeps runs where the browser stores no Blobs, as in private windows of Safar
   expect(await archive.files('a')).toEqual(files)
 })
 
-const models = { type: 'models', own: Float32Array.of(1), averaged: Float32Array.of(2) } as never
+const models = {
+  type: 'models',
+  step: 1,
+  own: Float32Array.of(1),
+  averaged: Float32Array.of(2),
+} as never
 const runTables = [database.runs, database.metrics, database.models, ...checkpointTables]
 const countRows = () => Promise.all(runTables.map((table) => table.count()))
 

@@ -2,11 +2,10 @@
 
 import { liveQuery } from 'dexie'
 import { logIgnored, type RunConfig, sleep, toStoredConfig } from '../../../engine/index.ts'
-import { checkpointTables, deleteCheckpoints, selectByPrefix } from '../database/checkpoints.ts'
+import { checkpointTables, deleteCheckpoints } from '../database/checkpoints.ts'
 import { database } from '../database/schema.ts'
 import { listExpiredKeys } from '../database/trash.ts'
 import { type ArchivedRun, buildArchiveEntry, type RunArchive, readArchivedRun } from './archive.ts'
-import { hasDiverged } from './stored-run.ts'
 
 /** A long list is read in slices of this length, between which the page responds. */
 const MAX_BLOCKING_MS = 40
@@ -46,21 +45,12 @@ export const databaseArchive: RunArchive = {
   remove: removeRun,
 }
 
-const hasModel = async (id: string) => (await database.models.where(':id').equals(id).count()) > 0
-
-/**
- * Deletes the checkpoints of a run if its stored result has replaced them, and returns whether it
- * has. A finished run without its model needs them, because they are the only way to that model.
- */
-export function deleteReplacedCheckpoints(id: string): Promise<boolean> {
+/** A finished run needs its checkpoints until its final model is stored. */
+export function deleteReplacedCheckpoints(id: string): Promise<void> {
   return database.transaction('rw', runTables, async () => {
     const run = await database.runs.get(id)
-    if (!run) return false
-    const isWhole = run.end === 'finished' && (await hasModel(id))
-    // A run that has diverged would diverge again.
-    if (!isWhole && !hasDiverged(run)) return false
-    await deleteCheckpoints(id)
-    return true
+    const models = run?.end === 'finished' && (await database.models.get(id))
+    if (models && models.step >= run.figures.steps) await deleteCheckpoints(id)
   })
 }
 
@@ -105,18 +95,5 @@ function removeRun(id: string): Promise<void> {
 export function removeExpiredTrash(): Promise<void> {
   return database.transaction('rw', runTables, async () => {
     for (const id of await listExpiredKeys(database.runs)) await removeRun(id)
-  })
-}
-
-/**
- * Hands the checkpoint of a run in tabs over to the stored run that continues it under a new id, and
- * deletes the run that it replaces.
- */
-export function replaceContinuedRun(oldId: string, step: number, newId: string): Promise<void> {
-  return database.transaction('rw', runTables, async () => {
-    const states = await selectByPrefix(database.checkpointParts, oldId, step).toArray()
-    for (const [worker, state] of states.entries())
-      await database.checkpointParts.put(state, [newId, step, worker])
-    await removeRun(oldId)
   })
 }

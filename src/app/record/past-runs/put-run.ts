@@ -6,7 +6,7 @@
  */
 
 import { MetricsFileError } from '../../../cluster/index.ts'
-import type { MetricEvent, RunConfig } from '../../../engine/index.ts'
+import type { MetricEvent } from '../../../engine/index.ts'
 import { withLock } from '../../base/locks.ts'
 import type { RunModels } from '../database/schema.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
@@ -16,14 +16,9 @@ import { packMetrics, readMetrics } from './metrics-file.ts'
 import { computeRunFigures, type StoredRun, toMetricHeader } from './stored-run.ts'
 
 /** Lists the last step that each worker has reported, by rank. */
-export function listLastSteps(metrics: MetricsStore): number[] {
+function listLastSteps(metrics: MetricsStore): number[] {
   const length = Math.max(-1, ...metrics.workers.keys()) + 1
   return Array.from({ length }, (_, rank) => metrics.workers.get(rank)?.step ?? 0)
-}
-
-/** Returns the last step that all of the run's initial workers have reported. */
-export function findStepReportedByAll(lastSteps: number[], { workers }: RunConfig): number {
-  return lastSteps.length < workers ? 0 : Math.min(...lastSteps.slice(0, workers))
 }
 
 /** Adds a run to the archive, or brings its record up to date. */
@@ -77,15 +72,18 @@ async function loadEvents(archive: RunArchive, id: string): Promise<MetricEvent[
  * Combines the stored record with a newer one. It keeps the name, which the user may have changed.
  */
 function updateRecord(storedRun: StoredRun, run: StoredRun): StoredRun {
-  if (run.simulated) return { ...run, name: storedRun.name }
   // A record that another tab has stored as finished stays, because that tab may have seen more of
   // the run.
-  if (storedRun.end === 'finished') return { ...storedRun, figures: run.figures }
+  if (storedRun.end === 'finished' && !run.simulated) return { ...storedRun, figures: run.figures }
+  // The end of a run of several tabs is the time at which the first of them stored it.
+  const hasEnded = !run.simulated && !run.wasUnderWay && !storedRun.wasUnderWay
   return {
     ...run,
     name: storedRun.name,
     seats: storedRun.seats.length > run.seats.length ? storedRun.seats : run.seats,
-    // The end of a run of several tabs is the time at which the first of them stored it.
-    endedAtMs: storedRun.wasUnderWay ? run.endedAtMs : storedRun.endedAtMs,
+    // A continued run knows these only once its workers are ready.
+    shards: run.shards ?? storedRun.shards,
+    parameters: run.parameters ?? storedRun.parameters,
+    endedAtMs: hasEnded ? storedRun.endedAtMs : run.endedAtMs,
   }
 }

@@ -6,16 +6,14 @@ import type { CheckpointKey, RunFiles, RunRecord } from '../../record/database/s
 import type { Browser } from './browser.fixture.ts'
 
 /** Such as "worker 2, step 17". */
-export const listStepNames = (events: MetricEvent[], lastStep = Number.POSITIVE_INFINITY) =>
+export const listStepNames = (events: MetricEvent[]) =>
   events.flatMap((event) =>
-    event.type === 'step' && event.step <= lastStep
-      ? `worker ${event.rank}, step ${event.step}`
-      : [],
+    event.type === 'step' ? `worker ${event.rank}, step ${event.step}` : [],
   )
 
-/** A schedule has one run, which gets a new id when it continues. */
+/** A schedule has one run, however often it continues. */
 export class StorageAudit {
-  /** The step of the newest whole checkpoint; 0 without one. */
+  /** The step of the newest stored state; 0 without one. */
   checkpointStep = 0
   storedStateCount = 0
   hasReplacedStates = false
@@ -24,25 +22,14 @@ export class StorageAudit {
   records: RunRecord[] = []
   /** Only a finished run with its model replaces the checkpoint. */
   hasModel = false
-  /** The user has chosen to go back to this step, until the run has been stored there. */
-  private continuesFrom: { run: string; step: number } | null = null
-  /** The last name that the user has given, which a continued run inherits. */
+  /** The last name that the user has given. */
   private name: string | null = null
   private readonly deletedIds = new Set<string>()
 
   constructor(
     private readonly browser: Browser,
-    private readonly workerCount: number,
     private readonly report: (problem: string) => void,
   ) {}
-
-  onContinue(run: string, step: number): void {
-    this.continuesFrom = { run, step }
-  }
-
-  get awaitsContinuation(): boolean {
-    return this.continuesFrom !== null
-  }
 
   onRenamed(name: string): void {
     this.name = name
@@ -58,9 +45,7 @@ export class StorageAudit {
 
   async check(): Promise<void> {
     const { states, records, files, models } = await this.readTables()
-    const lastNeededStep = this.continuesFrom?.step ?? Number.POSITIVE_INFINITY
-    if (!records.has(this.continuesFrom?.run ?? '')) this.continuesFrom = null
-
+    if (records.size > 1) this.report('the run is stored twice')
     this.records = [...records.values()]
     this.checkUserChanges()
     if (this.hasModel && models.size === 0) this.report('the model is lost')
@@ -70,20 +55,18 @@ export class StorageAudit {
       if (records.get(id)?.end !== 'finished') this.report('a model has no finished run')
 
     const keys = [...states.keys()]
-    const isWhole = ([run, step]: CheckpointKey) =>
-      keys.filter((key) => key[0] === run && key[1] === step).length === this.workerCount
-    const checkpointStep = Math.max(0, ...keys.filter(isWhole).map(([, step]) => step))
-    const isLost = checkpointStep < Math.min(this.checkpointStep, lastNeededStep)
+    const checkpointStep = Math.max(0, ...keys.map(([, step]) => step))
+    const isLost = checkpointStep < this.checkpointStep
     if (isLost && !this.hasModel)
       this.report(`the checkpoint of step ${this.checkpointStep} is lost`)
     this.checkpointStep = checkpointStep
     this.storedStateCount = keys.length
     this.hasReplacedStates = keys.some(([run]) => models.has(run))
-    this.hasStatesWithoutRun = keys.filter(isWhole).some(([run]) => !records.has(run))
+    this.hasStatesWithoutRun = keys.some(([run]) => !records.has(run))
 
     const events = [...files.values()].flatMap(({ metrics }) => parseEvents(metrics))
     const keptSteps = new Set(listStepNames(events))
-    const lost = listStepNames(this.keptEvents, lastNeededStep).find((name) => !keptSteps.has(name))
+    const lost = listStepNames(this.keptEvents).find((name) => !keptSteps.has(name))
     if (lost) this.report(`the kept run has lost its metrics of ${lost}`)
     this.keptEvents = events
   }

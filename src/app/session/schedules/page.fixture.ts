@@ -6,15 +6,12 @@
 // Dexie takes the page's IndexedDB when the database is declared, which must happen at once.
 import '../../record/database/schema.ts'
 import type { Tab, WorkerCheckpoint } from '../../../cluster/index.ts'
-import type { LabActions, LaunchRequest } from '../../lab/action-types.ts'
-import { storeRunsAutomatically, storeRunUnderWay } from '../../lab/past-runs/auto-store.ts'
-import {
-  listenForContinuations,
-  requestContinuation,
-} from '../../lab/past-runs/continue-in-tabs.ts'
+import type { InterruptedRun, LaunchRequest } from '../../lab/action-types.ts'
+import { storeRunsAutomatically } from '../../lab/past-runs/auto-store.ts'
+import { continueInTabs } from '../../lab/past-runs/continue-in-tabs.ts'
 import { wasStorageRefused } from '../../lab/past-runs/full-storage.ts'
 import { useInterruptedRun, watchInterruptedRuns } from '../../lab/past-runs/interrupted.ts'
-import { watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
+import { onStateStored, watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
 import {
   moveRunToTrash,
   renameRun,
@@ -39,23 +36,28 @@ export function startPage(tab: Pick<Tab, 'room' | 'coordinator'> | null) {
     getScreen: useLab.getState,
     getStoredRuns: useStoredRuns.getState,
     getOffer: () => useInterruptedRun.getState().interrupted,
-    requestContinuation,
+    continueRun: ({ run }: InterruptedRun) => continueInTabs(run, { tab: tab as Tab, launch }),
     renameRun,
     moveRunToTrash,
     restoreRun,
     wasStorageRefused,
     addInsight,
     async storeState(checkpoint: WorkerCheckpoint): Promise<void> {
-      const { isWhole } = await storeCheckpointPart(checkpoint)
-      if (isWhole) await storeRunUnderWay(checkpoint.run, checkpoint.state.steps)
+      const { run, state } = checkpoint
+      onStateStored({
+        type: 'stored',
+        run,
+        step: state.steps,
+        ...(await storeCheckpointPart(checkpoint)),
+      })
     },
   }
 }
 
+const launch = async ({ startInRoom }: LaunchRequest) => startInRoom?.()
+
 function joinRoom(tab: Tab): void {
   const { coordinator } = tab
-  const launch = ({ config, savedWorkers, earlierEvents }: LaunchRequest) =>
-    coordinator.start(config, savedWorkers, earlierEvents)
   const worker = { post() {}, subscribeToRun() {}, unsubscribeFromRun() {} }
   syncRoomToStore(tab, { name: 'lobby', secret: '', isHome: true })
   syncRunToStore(
@@ -63,6 +65,5 @@ function joinRoom(tab: Tab): void {
     new SimulatedRun({ trainingThread: worker, datasetsUrl: '' }),
     () => {},
   )
-  watchRoomCheckpoints(tab)
-  listenForContinuations({ tab, launch } as LabActions)
+  watchRoomCheckpoints(Object.assign(tab, { findOwnExamples: () => undefined }))
 }

@@ -22,7 +22,6 @@ const AUDIT_EVERY_MS = 4_000
 const SHARE_OF_REFUSED_WRITES = 0.1
 const SHARE_WITH_LATE_FAULTS = 0.7
 const FIRST_CHECKPOINT_MS = 24_000
-const HOST_WAITS_FOR_TABS_MS = 120_000
 
 const runConfig = parseRunConfig({
   ...config,
@@ -69,9 +68,7 @@ export class Schedule {
     for (let draw = 0; draw < 16; draw++) this.uniform()
     this.workerCount = this.pick([2, 3, 4])
     this.history.push(`${this.workerCount} workers`)
-    this.audit = new StorageAudit(this.browser, this.workerCount, (problem) =>
-      this.problems.push(problem),
-    )
+    this.audit = new StorageAudit(this.browser, (problem) => this.problems.push(problem))
     this.secondTab = new SecondTab(this.browser, this.audit, world.settle)
   }
 
@@ -157,7 +154,7 @@ export class Schedule {
   /** Frees the storage and restores what was deleted, so that everything can be checked. */
   async undoStorageFaults(): Promise<void> {
     this.browser.isQuotaFull = false
-    await this.wait(this.audit.awaitsContinuation ? HOST_WAITS_FOR_TABS_MS : 2_000)
+    await this.wait(2_000)
     await this.secondTab.restoreAll()
     await this.wait(2_000)
   }
@@ -236,11 +233,11 @@ export class Schedule {
     const { coordinator } = page
     coordinator.updateAbout({ browser: 'the same' })
     const script = this.browser.openPage(page)
-    const storeState = (steps: number) => {
+    const storeState = (steps: number, members: number[]) => {
       if (this.uniform() < SHARE_OF_REFUSED_WRITES) return
       const { run, rank: worker } = page
       const state = { ...smallState, steps }
-      script.storeState({ run, worker, workerCount: this.workerCount, state }).catch((error) => {
+      script.storeState({ run, worker, members, state }).catch((error) => {
         if (this.openPages.has(page) && !this.wasQuotaFull)
           this.problems.push(`a state was not stored: ${error}`)
       })
@@ -305,10 +302,10 @@ export class Schedule {
     this.open(this.world.enter(page.storage))
   }
 
-  /** Kills the browser, opens as many tabs as the run had, and presses Continue in one of them. */
+  /** Kills the browser, opens some tabs, and presses Continue in one of them. */
   private async restartBrowser(): Promise<void> {
     this.closeAll()
-    const pages = Array.from({ length: this.workerCount }, () => this.world.enter())
+    const pages = Array.from({ length: this.pick([1, this.workerCount]) }, () => this.world.enter())
     for (const page of pages) this.open(page)
     await this.wait(8_000)
     await this.continueIn(this.pick(pages))
@@ -321,8 +318,8 @@ export class Schedule {
     if (!script || !offer || !host || page.room.getState().hostId !== host.id) return
     this.history.push(`continued from step ${offer.step}`)
     this.founder = host
-    this.audit.onContinue(offer.run.id, offer.step)
-    script.requestContinuation(offer)
-    await this.wait(1)
+    // It is refused if the run has been deleted meanwhile.
+    script.continueRun(offer).catch(() => {})
+    await this.wait(2_000)
   }
 }

@@ -37,12 +37,8 @@ async function listProblems(schedule: Schedule): Promise<string[]> {
   const offer = await schedule.visitAgain()
   if (audit.hasReplacedStates) problems.push('a run with a model has states')
   if (audit.hasStatesWithoutRun && !schedule.wasQuotaFull) problems.push('a checkpoint has no run')
-  // A run that is continued on a full quota cannot take its checkpoint along, and so stays as a
-  // second run. That is offered only when it is opened.
-  const isLeftBehind = schedule.wasQuotaFull && audit.records.length > 1
   const canContinue = audit.checkpointStep > 0 && !audit.hasStatesWithoutRun && !audit.hasModel
-  if (canContinue && !isLeftBehind && !offer)
-    problems.push('nothing offers to continue from the checkpoint')
+  if (canContinue && !offer) problems.push('nothing offers to continue from the checkpoint')
   if (offer) {
     vi.setSystemTime(Date.now() + MORE_THAN_30_DAYS_MS)
     if (!(await schedule.visitAgain())) problems.push('the offer is gone after 30 days')

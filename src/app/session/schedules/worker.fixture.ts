@@ -9,7 +9,7 @@ export const STEPS = 24
 const STEP_MS = 2_000
 
 interface WorkerListener {
-  storeState(steps: number): void
+  storeState(steps: number, members: number[]): void
   onFinalModels(): void
 }
 
@@ -19,6 +19,7 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
   let exchange: Exchange | null = null
   let checkpointStep: number | null = null
   let bytesBefore = 0
+  let members: number[] = []
   let receive = (_from: PeerId, _frame: ArrayBuffer) => {}
   room.setReceiver('frame', {
     allowedBytes: (from) => (coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
@@ -34,7 +35,7 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
           page.step = await own.settle(page.step)
           hasFinished = false
         }
-        if (page.step === checkpointStep) storeState(page.step)
+        if (page.step === checkpointStep) storeState(page.step, members)
         await sleep(STEP_MS)
         if (exchange !== own || hasFinished) continue
         if (page.step === STEPS) {
@@ -65,6 +66,7 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
   function prepare(order: Extract<WorkerOrder, { type: 'prepare' }>): void {
     stop()
     page.step = 0
+    members = order.members ?? []
     bytesBefore = order.sentBefore?.payloadBytes ?? 0
     const own = new Exchange({
       ...order,
@@ -81,7 +83,7 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
     })
     exchange = own
     checkpointStep = null
-    const waitsForState = order.restored && !order.joins
+    const waitsForState = order.continues
     if (!waitsForState) getReady()
   }
 
@@ -93,7 +95,8 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
   page.onOrder = (order) => {
     if (order.type === 'prepare') prepare(order)
     if (order.type === 'restore') {
-      page.step = order.worker.steps
+      page.step = order.worker?.steps ?? 0
+      bytesBefore = order.sentBefore?.payloadBytes ?? 0
       getReady()
     }
     if (order.type === 'go' && exchange) void train(exchange)
@@ -101,6 +104,7 @@ export function addWorker(page: Page, { storeState, onFinalModels }: WorkerListe
     if (order.type === 'stop') stop()
     if (order.type === 'roster') {
       checkpointStep = null
+      members = order.members ?? []
       exchange?.changeRoster(order.roster)
     }
   }

@@ -5,8 +5,6 @@
  */
 
 import { findRoundEnd } from '../../../engine/index.ts'
-import { explainNoCheckpoints } from '../../checkpoint/common-checkpoints.ts'
-import { hasOriginalWorkers } from '../workers.ts'
 import type { Rule } from './observation.ts'
 
 const FIRST_CHECKPOINT_AFTER_MS = 10_000
@@ -18,7 +16,7 @@ const CHECKPOINT_INTERVAL_MS = 30_000
 const LEAD_MS = 3_000
 
 export const planCheckpoint: Rule = (
-  { config, roster, workers, facts, checkpointAt },
+  { config, checkpointAt },
   { members, sinceCheckpointRequest },
 ) => {
   const { elapsedMs, steps: stepsSinceLastRequest } = sinceCheckpointRequest
@@ -27,11 +25,7 @@ export const planCheckpoint: Rule = (
 
   const steps = members.map(({ step }) => step)
   const isPreviousPending = Math.min(...steps) <= (checkpointAt ?? 0)
-  // No checkpoint is made once a worker is missing. When tabs are closed one by one, it would
-  // replace the last checkpoint that has all workers.
-  if (isPreviousPending || !hasOriginalWorkers({ config, roster, workers })) return null
-  const browsers = members.map(({ browser }) => browser)
-  if (explainNoCheckpoints({ config, parameters: facts?.parameters ?? 0, browsers })) return null
+  if (isPreviousPending) return null
 
   const leadSteps = Math.ceil((stepsSinceLastRequest * LEAD_MS) / elapsedMs)
   const step = findRoundEnd(config, Math.max(...steps) + 1 + leadSteps)

@@ -21,8 +21,6 @@ export interface Member {
   sentBytes?: SentSoFar
   /** The time since it last showed progress. */
   silenceMs: number
-  /** An id that all tabs of one browser share; null for a worker without a browser. */
-  browser: string | null
 }
 
 /** What the host knows about its room at one moment. */

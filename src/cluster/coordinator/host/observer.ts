@@ -72,11 +72,11 @@ export class RoomObserver {
     return this.lossReasons.get(this.weightsSender) ?? 'A tab is gone.'
   }
 
-  private collectReports({ run, config }: RunStatus): Map<PeerId, WorkerReport> {
+  private collectReports({ run, config, continued }: RunStatus): Map<PeerId, WorkerReport> {
     const reports = new Map<PeerId, WorkerReport>()
     for (const [id, uncheckedValue] of this.room.reports) {
       const report = readReport(uncheckedValue)
-      if (report?.run !== run) continue
+      if (report?.run !== run || report.since < (continued?.roster ?? 0)) continue
       const { beyond: stepPastPause, pausedAt } = report
       const isWithinRunLength = Math.max(stepPastPause, pausedAt ?? 0) <= config.steps
       reports.set(
@@ -104,7 +104,6 @@ export class RoomObserver {
       report,
       step,
       sentBytes: this.metrics.sentBytes.find(status.run, worker),
-      browser: readAbout(this.findTab(id)?.about).browser,
       silenceMs: this.measureSilence(id, progressMarker),
     }
   }
@@ -121,8 +120,9 @@ export class RoomObserver {
     status: RunStatus | null,
   ): Observation['sinceCheckpointRequest'] {
     const nowMs = performance.now()
-    const step = this.metrics.getReportedStep(0)
-    const key = `${status?.run} ${status?.checkpointAt}`
+    const firstWorker = status ? findWorkerNumber(status, status.roster.members[0]) : 0
+    const step = this.metrics.getReportedStep(firstWorker)
+    const key = `${status?.run} ${status?.continued?.roster} ${status?.checkpointAt}`
     // The measurement also restarts until a first step is reported. Otherwise a run that continues
     // from a checkpoint would seem to have done all earlier steps at once.
     if (key !== this.lastCheckpointRequest.key || this.lastCheckpointRequest.step === 0)

@@ -10,6 +10,7 @@ import { mergeShardClassCounts } from '../../datasets/dataset-loader.ts'
 import type { RunStatus } from '../plan.ts'
 import { findWorkerNumber } from '../workers.ts'
 import { explainMismatchAmong } from './checksums.ts'
+import { chooseContinuation } from './continuing.ts'
 import { computeSilenceLimitMs, formatNames, type Member, type Rule } from './observation.ts'
 import { shrinkSlowBatches } from './stragglers.ts'
 
@@ -50,9 +51,10 @@ export const startWhenReady: Rule = (status, { members }) => {
   const firstFacts = members[0].report?.facts
   if (!firstFacts || !members.every((member) => isReady(member, status))) return null
   const shards = mergeClassCounts(status, members)
-  const missingClasses = hidesClassCounts(status.config)
-    ? null
-    : describeMissingClasses(status.config, shards)
+  const missingClasses =
+    hidesClassCounts(status.config) || status.continued
+      ? null
+      : describeMissingClasses(status.config, shards)
   const problem = explainMismatchAmong(members) ?? missingClasses
   if (problem !== null) return { phase: 'failed', message: problem }
 
@@ -60,7 +62,12 @@ export const startWhenReady: Rule = (status, { members }) => {
   const batchSizeChange = shrinkSlowBatches(status, stepTimesMs)
   if (batchSizeChange) return batchSizeChange
   // Clearing `computers` ends the request to measure speeds (stragglers.ts).
-  return { phase: 'running', facts: { ...firstFacts, shards }, computers: undefined }
+  return {
+    phase: 'running',
+    facts: { ...firstFacts, shards },
+    computers: undefined,
+    ...chooseContinuation(status, members),
+  }
 }
 
 /**

@@ -12,8 +12,15 @@ import {
   type RunConfig,
 } from '../../../engine/index.ts'
 import type { PeerId } from '../../../p2p/index.ts'
-import { type About, type Assignment, declinesRun, type RunStatus } from '../plan.ts'
+import {
+  type About,
+  type Assignment,
+  type Continuation,
+  declinesRun,
+  type RunStatus,
+} from '../plan.ts'
 import { listTrainingTabs } from '../workers.ts'
+import { assignWorkers } from './continuing.ts'
 import { formatWorkerCount } from './observation.ts'
 import { requestSpeedMeasurement } from './stragglers.ts'
 
@@ -24,6 +31,7 @@ export type RunOrigin =
   | { type: 'checkpoint'; workerCount: number; joinedCount: number }
   /** The tab that asks for the run has the initial weights, and sends them to the others. */
   | { type: 'importedWeights' }
+  | Continuation
 
 export interface StartRequest {
   runId: string
@@ -45,11 +53,30 @@ export interface StartRequest {
 
 type Refusal = { refusal: string }
 
+const firstStatus = {
+  /** No tab is invited to join yet, and none was refused. */
+  coming: [],
+  refused: [],
+  phase: 'preparing',
+  /** No pause is planned. */
+  until: null,
+  saving: false,
+  message: '',
+  facts: null,
+} satisfies Partial<RunStatus>
+
 export function createRun(request: StartRequest): { status: RunStatus } | Refusal {
   const { runId, settings, origin, requesterId, tabs } = request
   const workerChoice = chooseWorkers(request)
   if ('refusal' in workerChoice) return workerChoice
-  const { workers } = workerChoice
+  if (origin.type === 'continue') {
+    const browser = tabs.find(({ id }) => id === requesterId)?.about.browser ?? null
+    const { run, config } = origin
+    const assigned = assignWorkers(origin, workerChoice.tabs, browser)
+    if (assigned.roster.members.length === 0) return { refusal: 'The checkpoint has no worker.' }
+    return { status: { ...firstStatus, ...assigned, run, config, restored: config.parent !== '' } }
+  }
+  const workers = workerChoice.tabs.map(({ id, name }) => ({ id, name }))
   if (origin.type === 'checkpoint' && origin.workerCount !== workers.length) {
     const problem = `The checkpoint has ${formatWorkerCount(origin.workerCount)}, and ${workers.length} of the tabs here would train.`
     const alternative =
@@ -72,20 +99,12 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
       trainImages: Math.max(config.trainImages, config.workers * config.batchSize),
     }
   const status: RunStatus = {
+    ...firstStatus,
     run: runId,
     config,
     workers,
     roster: { number: 1, members: workers.map(({ id }) => id) },
-    /** No tab is invited to join yet, and none was refused. */
-    coming: [],
-    refused: [],
-    phase: 'preparing',
     restored: origin.type !== 'seed',
-    /** No pause is planned. */
-    until: null,
-    saving: false,
-    message: '',
-    facts: null,
   }
   if (origin.type === 'importedWeights') status.weightsFrom = requesterId
   if (origin.type === 'seed' && origin.evaluatesAtStart) status.evaluatesAtStart = true
@@ -97,7 +116,7 @@ function chooseWorkers({
   requesterId,
   assignment,
   tabs,
-}: StartRequest): Pick<RunStatus, 'workers'> | Refusal {
+}: StartRequest): Pick<StartRequest, 'tabs'> | Refusal {
   const host = tabs.find(({ isHost }) => isHost)
   if (host?.about.busy)
     return {
@@ -120,11 +139,11 @@ function chooseWorkers({
       refusal: `To train, one tab needs ${getModality(settings).userData.requirement}, or choose another data set.`,
     }
 
-  const workers = listTrainingTabs(freeTabs, assignment).map(({ id, name }) => ({ id, name }))
-  if (workers.length === 0)
+  const trainingTabs = listTrainingTabs(freeTabs, assignment)
+  if (trainingTabs.length === 0)
     return {
       refusal:
         'Nobody would train: every tab sits out the next run, or is busy. Let one of them take part.',
     }
-  return { workers }
+  return { tabs: trainingTabs }
 }

@@ -8,6 +8,7 @@ import { isActive, takeLock } from '../../../../app/api/base.ts'
 import type { LabActions } from '../../../../app/api/lab.ts'
 import {
   addToLog,
+  canSimulate,
   compareOnlyRuns,
   fillForm,
   type LabState,
@@ -129,9 +130,11 @@ async function trainRun(
   const interruptedRuns = isSimulated
     ? await listInterruptedRuns().catch(logIgnored('storage', 'finding an interrupted run', null))
     : null
-  const interrupted = interruptedRuns?.find(({ run }) => computeRunKey(run.config) === key)
+  const interrupted = interruptedRuns
+    ?.filter(canSimulate)
+    .find(({ run }) => computeRunKey(run.config) === key)
   if (interrupted) {
-    await actions.continueRun(interrupted)
+    await actions.continueRun(interrupted, true)
     showView('compare')
   } else await actions.start(config, isSimulated)
   await waitForState(({ run }) => run?.id !== previousRunId || isActive(run))
