@@ -80,10 +80,47 @@ test('a cluster trains again and again, also after a run was refused or left, an
     const left = cluster.train({ ...tiny, steps: 100_000 })
     for await (const event of left) if (event.type === 'step') break
 
-    const [again, other] = await Promise.all([
-      cluster.train(tiny),
-      cluster.train({ ...tiny, seed: 7 }),
+    await expect(
+      cluster.train(tiny, { onEvaluation: () => Promise.reject(new Error('my mistake')) }),
+    ).rejects.toThrow(/^my mistake$/)
+    const settings: Record<string, unknown> = { ...tiny }
+    const hooked = cluster.train(settings, {
+      out: test.info().outputPath('results'),
+      onEvaluation: ({ step, workers }) => ({ seen: 100 * step + workers.length }),
+    })
+    settings.seed = 7
+    const [again, other] = await Promise.all([hooked, cluster.train(settings)])
+    expect(again.rows).toMatchObject([
+      { step: 8, seen: 802 },
+      { step: 10, seen: 1002, accuracy: summary.accuracy?.averaged },
     ])
+    const folder = String(again.folder)
+    expect(await readdir(folder)).toEqual([
+      'config.json',
+      'dashboard.png',
+      'metrics.jsonl',
+      'model.safetensors',
+      'saved-run.npz',
+      'summary.json',
+      'workers.csv',
+    ])
+    const [page] = cluster.pages
+    await page.getByRole('tab', { name: 'Runs' }).click()
+    const metrics = (await readFile(path.join(folder, 'metrics.jsonl'), 'utf8')).replace(
+      again.summary.run,
+      'copy',
+    )
+    await page
+      .locator('input[type=file]')
+      .first()
+      .setInputFiles({
+        name: 'metrics.jsonl',
+        mimeType: 'text/plain',
+        buffer: Buffer.from(metrics),
+      })
+    await expect(
+      page.getByRole('region', { name: 'Own metrics' }).locator('.chart-lines path[d^="M"]'),
+    ).toHaveCount(1)
     await expect(left).rejects.toThrow('the loop over this run was left')
     expect(again.summary.run).not.toBe(summary.run)
     expect(again.summary.parametersSha256).toBe(summary.parametersSha256)
@@ -157,9 +194,19 @@ test('a cluster uses a lab that is running, and leaves it running', async ({ bro
     await expect(openCluster(browser, { lab: `${server.url}elsewhere/` })).rejects.toThrow(
       /could not load .*HTTP 404/,
     )
-    const cluster = await openCluster(browser, { tabs: 1, lab: server.url })
+    const cluster = await openCluster(browser, { tabs: 2, lab: server.url })
     expect(cluster.pages[0].url()).toContain(server.url)
-    expect((await cluster.train(tiny)).summary.status).toBe('finished')
+    // Tensors leave the tabs without the cluster's own server, and a lost worker leaves no gap.
+    const { rows } = await cluster.train(tiny, {
+      async onEvaluation({ step, workers }) {
+        if (step === 8) await cluster.pages[1].close()
+        return { seen: workers.length }
+      },
+    })
+    expect(rows).toMatchObject([
+      { step: 8, workers: 2, seen: 2 },
+      { step: 10, workers: 1, seen: 1 },
+    ])
     // Weights reach the tab without the cluster's own server.
     const model = await readFile(path.join(root, 'src/extras/models/import/cases/mixed.good.onnx'))
     expect((await cluster.train({ ...tiny, model })).summary.status).toBe('finished')

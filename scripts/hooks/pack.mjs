@@ -44,24 +44,21 @@ await runScript(async () => {
     },
   })
   writeFileSync(path.join(lib, 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)))
-  for (const file of [
-    'src/library/tabswarm.d.ts',
-    'src/library/schema-settings.d.ts',
-    'src/library/playwright.d.ts',
-  ])
-    copyForRequire(file)
+  for (const name of ['tabswarm', 'schema-settings', 'result-types'])
+    copyForRequire(`src/library/${name}.d.ts`, name)
+  copyForRequire('src/library/playwright.d.ts', 'cluster')
+  copyForRequire('scripts/playwright.d.mts', 'playwright')
 })
 
 /**
  * Before version 5.8, TypeScript lets CommonJS use only types whose file says that they are
  * CommonJS.
  */
-function copyForRequire(file) {
-  const types = readFileSync(path.join(projectFolder, file), 'utf8').replaceAll(
-    /from '\..*\/([\w-]+)\.d\.ts'/g,
-    "from './$1.d.cts'",
-  )
-  writeFileSync(path.join(lib, path.basename(file).replace(/m?ts$/, 'cts')), types)
+function copyForRequire(file, name) {
+  const types = readFileSync(path.join(projectFolder, file), 'utf8')
+    .replaceAll(/from '\..*\/([\w-]+)\.d\.ts'/g, "from './$1.d.cts'")
+    .replace('../src/library/playwright.js', './cluster.cjs')
+  writeFileSync(path.join(lib, `${name}.d.cts`), types)
 }
 
 /** The licenses of all packages to which these files belong. */

@@ -4,9 +4,11 @@
 import { spawnSync } from 'node:child_process'
 import {
   copyFileSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -95,6 +97,7 @@ async function tryPackage(tarball) {
   process.stdout.write(
     `${megabytes(statSync(tarball).size)} to hand on, ${sizeOf(lab)} installed\n`,
   )
+  checkReadmeLinks(lab)
   await tryCommands(lab)
   tryDemo(lab)
   await tryLibrary(lab)
@@ -123,6 +126,13 @@ async function tryGitAddress() {
   await tryCommands(lab)
   tryDemo(lab)
   await tryLibrary(lab)
+}
+
+function checkReadmeLinks(lab) {
+  const inPackage = (file) => lab.file(`node_modules/tabswarm/${file}`)
+  const links = readFileSync(inPackage('README.md'), 'utf8').matchAll(/\]\((?!http)([^#)]+)/g)
+  for (const [, file] of links)
+    if (!existsSync(inPackage(file))) throw new Error(`the README links to the missing ${file}`)
 }
 
 function tryDemo(lab) {
@@ -155,7 +165,13 @@ function tryPlaywright(lab) {
   const program = `import { chromium } from 'playwright'
     import { launchOptions, openCluster } from 'tabswarm/playwright'
     await using cluster = await openCluster(await chromium.launch(launchOptions()), { tabs: 2 })
-    const steps: number = (await cluster.train({ steps: 1 })).summary.steps
+    const { summary, rows } = await cluster.train({ steps: 1 }, {
+      out: 'results',
+      onEvaluation: async ({ workers }) => ({ first: workers[0].tensors.head[0] }),
+    })
+    const figures: (number | null | undefined)[] = [summary.warnings?.length, summary.relativeCommunicationCost, rows[0].first]
+    for await (const event of cluster.train()) if (event.type === 'evaluation') figures.push(event.consensusDistance)
+    figures.push(await cluster.pages[0].evaluate(() => window.lab.summary()?.steps))
     // @ts-expect-error
     cluster.train({ steps: 'two' })`
   // Playwright's types need those of Node.

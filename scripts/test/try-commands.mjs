@@ -126,7 +126,7 @@ const trials = {
  * @returns {Promise<string>} how many there are; throws an Error that names a command that failed
  */
 export async function tryCommands(lab) {
-  const [, listed] = lab.runs('--help').split(/^Commands:$/m)
+  const [, listed] = lab.runs('--help').split(/^Train:$/m)
   const names = [...listed.matchAll(/^ {2}([a-z]+)/gm)]
     .map(([, name]) => name)
     .filter((name) => name !== 'help')

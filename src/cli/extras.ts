@@ -26,6 +26,8 @@ export interface Extras {
 
 export interface CommandExtra {
   commands?(extras: Extras): Command[]
+  /** The heading of its commands in `lab --help`. */
+  helpGroup: string
   /** Examples for the help of its commands. */
   examples?: readonly CommandExample[]
   /** Adds its flags to `lab run` and `lab simulate`. */

@@ -1,11 +1,21 @@
 // @module-tag long
 
 import { execFile } from 'node:child_process'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
-import { readSafetensors, simulate as simulateHere } from '../cluster/index.ts'
-import { chooseBackend, openBackend, parseRunConfig, randomStream } from '../engine/index.ts'
+import { readMetricLine, readSafetensors, simulate as simulateHere } from '../cluster/index.ts'
+import {
+  buildTrainedModel,
+  chooseBackend,
+  listTensors,
+  openBackend,
+  parseRunConfig,
+  randomStream,
+} from '../engine/index.ts'
 import type { Data, Input, Room, RunEvent } from '../library/tabswarm.d.ts'
 import * as library from './library.ts'
 import { startServer } from './server/server.ts'
@@ -34,22 +44,95 @@ const rows = (count: number): Data => ({
   labels: Array.from({ length: count }, (_, i) => i % 2),
 })
 
-it('trains the same model in a thread that has just trained another', async () => {
-  const train = async (seed: number) => {
-    let hash = ''
-    for await (const event of simulate({
-      steps: 2,
-      workers: 2,
-      trainImages: 100,
-      testImages: 20,
-      seed,
-    }))
-      if (event.type === 'finished') hash = event.parametersSha256
-    return hash
+describe('a run’s evaluations', () => {
+  const tiny = {
+    workers: 2,
+    trainImages: 100,
+    testImages: 20,
+    batchSize: 4,
+    steps: 6,
+    evaluateEvery: 2,
   }
-  const hashes = [await train(1), await train(2), await train(1)]
-  expect(hashes[1]).not.toBe(hashes[0])
-  expect(hashes[2]).toBe(hashes[0])
+  const settings = () => ({ ...tiny, algorithm: { id: 'gt-dsum', localSteps: 1 } })
+  async function createFolder() {
+    const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-out-'))
+    onTestFinished(() => rm(folder, { recursive: true }))
+    return folder
+  }
+
+  it('give a hook every worker’s tensors, and its numbers to rows and files, and change no weight', async () => {
+    const changedLater = settings()
+    const plainRun = simulate(changedLater)
+    changedLater.algorithm.localSteps = 2
+    const plain = await plainRun
+    expect((await simulate(changedLater)).toFile()).not.toEqual(plain.toFile())
+
+    const loggedSteps: number[] = []
+    let lastMeans: Record<string, number> = {}
+    const {
+      rows,
+      folder = '',
+      toFile,
+    } = await simulate(settings(), {
+      out: await createFolder(),
+      onRow: ({ step }) => loggedSteps.push(step),
+      async onEvaluation({ step, workers: [a, b] }) {
+        await new Promise((resolve) => setTimeout(resolve, 50))
+        expect(Object.keys(b.vectors.c)).toEqual(Object.keys(a.tensors))
+        lastMeans = Object.fromEntries(
+          Object.entries(a.tensors).map(([name, [first]]) => [
+            name,
+            (first + b.tensors[name][0]) / 2,
+          ]),
+        )
+        return { twice: 2 * step }
+      },
+    })
+    // The thread has trained another model in between.
+    expect(toFile()).toEqual(plain.toFile())
+    const model = readSafetensors(toFile())
+    for (const { name, values } of listTensors(buildTrainedModel(model), model.weights))
+      expect(lastMeans[name]).toBeCloseTo(values[0], 6)
+    expect(loggedSteps).toEqual([2, 4, 6])
+    expect(rows).toEqual(
+      plain.rows.map((row) => ({ ...row, twice: 2 * row.step, seconds: expect.any(Number) })),
+    )
+    expect(rows[2].accuracy).toBe(plain.metrics?.accuracy)
+
+    expect(await readdir(folder)).toEqual([
+      'config.json',
+      'metrics.jsonl',
+      'model.safetensors',
+      'saved-run.npz',
+      'summary.json',
+      'workers.csv',
+    ])
+    const read = (name: string) => readFile(path.join(folder, name), 'utf8')
+    const events = (await read('metrics.jsonl')).trim().split('\n').slice(1).map(readMetricLine)
+    expect(
+      events.flatMap((event) => (event.type === 'evaluation' ? event.own?.twice : [])),
+    ).toEqual([4, 4, 8, 8, 12, 12])
+    expect(await read('workers.csv')).toMatch(/,twice\r\n.*,4\r\n/)
+    expect(JSON.parse(await read('summary.json'))).toMatchObject({
+      status: 'finished',
+      uploadPerWorker: rows[2].uploadPerWorker,
+    })
+  })
+
+  it('end a run whose hook fails, and leave a checkpoint if the run is aborted', async () => {
+    await expect(simulate(tiny, { onEvaluation: () => ({ loss: 1 }) })).rejects.toThrow(
+      'got "loss"; allowed: names other than step',
+    )
+    const out = await createFolder()
+    const stop = new AbortController()
+    const options = { out, signal: stop.signal, onRow: () => stop.abort(new Error('enough')) }
+    await expect(simulate({ ...tiny, steps: 10_000 }, options)).rejects.toThrow('enough')
+    const folder = path.join(out, (await readdir(out))[0])
+    expect(await readdir(folder)).toContain('saved-run.npz')
+    expect(await readFile(path.join(folder, 'summary.json'), 'utf8')).toContain(
+      '"status": "stopped"',
+    )
+  })
 })
 
 it('exports exactly the names that its types declare', () => {

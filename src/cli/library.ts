@@ -22,6 +22,7 @@ export const { simulate, join, loadModel } = createLibrary({
   loadBackbone: () => ensureBackbone(),
 
   startWorker: takeLibraryThread,
+  recordInFolder: async (...args) => (await import('./runs/results.ts')).recordInFolder(...args),
 
   async openWebRtc(iceServers) {
     const [{ providePageGlobals }, { filterUsableIceServers }] = await Promise.all([

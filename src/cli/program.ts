@@ -22,16 +22,20 @@ export function createLabProgram(extras: Extras): Command {
     // A subcommand may have an option with the same name as one of its parent, such as --queue of
     // `sweep` and `sweep work`.
     .enablePositionalOptions()
+    .commandsGroup('Train:')
     .addCommand(createServeCommand())
     .addCommand(createRunCommand(extras))
-    .addCommand(createWorkerCommand(extras))
     .addCommand(createSimulateCommand(extras))
-    .addCommand(createTraceCommand())
+    .addCommand(createWorkerCommand(extras))
+    .commandsGroup('Look up and prepare:')
     .addCommand(createAlgorithmsCommand())
     .addCommand(createDatasetsCommand())
+    .addCommand(createTraceCommand())
     .addCommand(createCompletionCommand())
-  for (const command of extras.commands.flatMap((extra) => extra.commands?.(extras) ?? []))
-    program.addCommand(command)
+    .helpCommand(true)
+  for (const extra of extras.commands)
+    for (const command of extra.commands?.(extras) ?? [])
+      program.commandsGroup(extra.helpGroup).addCommand(command)
   return handleRepeatedFlags(addPathResolution(applyHelpStyle(addExamplesToHelp(program, extras))))
 }
 

@@ -5,7 +5,8 @@
  */
 
 import type { Browser, Page } from 'playwright'
-import type { Model, RunEvent, Settings } from './tabswarm.d.ts'
+import type { RunSummary } from './result-types.d.ts'
+import type { EvaluationOptions, Model, RunEvent, RunRecord, Settings } from './tabswarm.d.ts'
 
 /**
  * Starts a browser that trains. If no GPU computes with the machine's Vulkan driver, it is started
@@ -68,7 +69,7 @@ export interface Cluster {
    * Trains with one worker in each tab, as soon as earlier runs are over. The signal stops the run,
    * which then rejects with its reason.
    */
-  train(settings?: Settings, options?: { signal?: AbortSignal }): ClusterRun
+  train(settings?: Settings, options?: EvaluationOptions & { signal?: AbortSignal }): ClusterRun
   /** Waits until the first tab has drawn its charts, and returns a PNG of its dashboard. */
   screenshot(options?: { path?: string; fullPage?: boolean }): Promise<Buffer>
   /** Closes the tabs, and the lab if the cluster has started it. The browser stays open. */
@@ -83,7 +84,7 @@ export interface Cluster {
  */
 export type ClusterRun = Promise<ClusterResult> & AsyncIterable<RunEvent>
 
-export interface ClusterResult {
+export interface ClusterResult extends RunRecord {
   summary: Summary
   /**
    * the averaged model of the last evaluation; null if the run was stopped in a page before the
@@ -92,36 +93,5 @@ export interface ClusterResult {
   model: Model | null
 }
 
-/** What `lab run --json` prints. Its other fields are in docs/reference/files.md. */
-export interface Summary {
-  run: string
-  /** `stopped` if somebody has stopped the run in a page. A run that fails rejects. */
-  status: 'finished' | 'stopped' | 'failed' | 'unfinished'
-  config: Record<string, unknown>
-  /** about settings that have no effect, or less than their names promise */
-  notes?: string[]
-  /** which copy of a published data set was read */
-  datasetCopy?: { source: string; orderChecksum: number }
-  workers: {
-    rank: number
-    backend: string
-    reason: string
-    adapter: string | null
-    steps: number
-    accuracy: number | null
-  }[]
-  steps: number
-  accuracy: { mean: number; worst: number; averaged: number | null } | null
-  consensusDistance: number | null
-  sentBytes: { payload: number; framing: number; control: number }
-  /** bytes that one worker uploaded for training, on average */
-  uploadPerWorker?: number
-  /** with `targetAccuracy`: what it took to get there, or null if the run did not */
-  target?: {
-    accuracy: number
-    reached: { step: number; uploadPerWorker: number; seconds: number } | null
-  }
-  wallSeconds: number
-  imagesPerSecond: number | null
-  parametersSha256: string | null
-}
+/** What `lab run --json` prints. A run that fails rejects instead. */
+export type Summary = RunSummary

@@ -4,6 +4,7 @@
  * is part of the package as it is, and must compile with TypeScript 5.0.
  */
 
+import type { MetricEvent } from './result-types.d.ts'
 import type { SchemaSettings } from './schema-settings.d.ts'
 
 /**
@@ -11,7 +12,7 @@ import type { SchemaSettings } from './schema-settings.d.ts'
  */
 export function simulate(
   settings?: Settings,
-  options?: {
+  options?: EvaluationOptions & {
     /** one for each worker, or one that is divided among them */
     data?: Data | TextData | readonly Data[] | readonly TextData[]
     /**
@@ -21,7 +22,68 @@ export function simulate(
     lab?: string | URL
     signal?: AbortSignal
   },
-): Run
+): Promise<Model & RunRecord> & AsyncIterable<RunEvent>
+
+/** Options of `simulate`, and of `train` in `tabswarm/playwright`. */
+export interface EvaluationOptions {
+  /** only in Node: the run gets a folder in this one, as with `--out` of `lab run` */
+  out?: string
+  /**
+   * Called at each evaluation after step 0, while all workers wait. The numbers that it returns
+   * become metrics of the run.
+   */
+  onEvaluation?(evaluation: {
+    step: number
+    /** those that still train */
+    workers: WorkerTensors[]
+    /** of the trained tensors, by name */
+    shapes: Record<string, number[]>
+    // biome-ignore lint/suspicious/noConfusingVoidType: a hook need not return anything
+  }): Record<string, number> | void | Promise<Record<string, number> | void>
+  /** Gets each of `rows` as soon as it is complete. */
+  onRow?(row: EvaluationRow): void
+}
+
+export interface WorkerTensors {
+  rank: number
+  /** its local model without frozen tensors, by the names in model.safetensors */
+  tensors: Record<string, Float32Array>
+  /** what its algorithm or rule keeps between rounds, such as `m`, each split like `tensors` */
+  vectors: Record<string, Record<string, Float32Array>>
+}
+
+/**
+ * An evaluation of all workers, with the numbers from `onEvaluation`. What was not measured is
+ * absent. For a regression, an accuracy is R².
+ */
+export type EvaluationRow = Record<string, number> & {
+  step: number
+  epoch: number
+  /** how many took part */
+  workers: number
+  /** of the averaged model on the test set */
+  accuracy?: number
+  loss?: number
+  /** of the local models */
+  meanAccuracy?: number
+  worstAccuracy?: number
+  meanLoss?: number
+  personalizedAccuracy?: number
+  consensusDistance?: number
+  trackerError?: number
+  /** the mean since the last evaluation */
+  trainingLoss?: number
+  /** in bytes */
+  uploadPerWorker: number
+  seconds: number
+}
+
+export interface RunRecord {
+  /** one for each evaluation, by ascending step */
+  readonly rows: EvaluationRow[]
+  /** with `out`: the run's folder */
+  readonly folder?: string
+}
 
 /**
  * Enters a room as one of its tabs, and founds it if nobody is there. From then on, this tab trains
@@ -164,31 +226,8 @@ export interface TextData {
  */
 export type Run = Promise<Model> & AsyncIterable<RunEvent>
 
-/**
- * Events of workers are the lines of metrics.jsonl, whose other fields are in
- * docs/reference/files.md.
- */
-export type RunEvent =
-  | { type: 'preparing'; stage: string; fraction: number }
-  | { type: 'step'; rank: number; step: number; loss: number; payloadBytes: number }
-  | {
-      type: 'evaluation'
-      rank: number
-      step: number
-      accuracy: number
-      averagedAccuracy: number | null
-      payloadBytes: number
-    }
-  | {
-      type: 'sketch'
-      rank: number
-      step: number
-      model: string
-      gradient: string
-      direction: string
-    }
-  | { type: 'view' | 'refused'; rank: number; step: number }
-  | { type: 'finished'; rank: number; steps: number; parametersSha256: string }
+/** Events of workers are the lines of metrics.jsonl. */
+export type RunEvent = { type: 'preparing'; stage: string; fraction: number } | MetricEvent
 
 export interface Model {
   /**

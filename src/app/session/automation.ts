@@ -93,6 +93,7 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         leaveStartPage()
         return checkpoint.step
       },
+      runUntil: (until) => tab.coordinator.askHost({ type: 'runUntil', until }),
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
       /** Returns the packed state of this tab's own worker. */
       async saveOwn(part) {

@@ -17,9 +17,14 @@ import {
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
 const MAX_LISTED_ALGORITHMS = 8
 
+/** The heading of the flags that only a run on the user's own data needs. */
+export const OWN_DATA_GROUP = 'Own data:'
+const ownDataSettings = ['classNames', 'table', 'imageSize', 'imageStatistics']
+
 /** Returns the heading under which the help lists a field's flag. */
 export function getHelpGroup(field: FieldSpec): string {
   if (field === recipeField) return 'Options:'
+  if (ownDataSettings.includes(field.path)) return OWN_DATA_GROUP
   const name = field.path.split('.')[0] as keyof typeof settingDefinitions
   return isAlgorithmHyperparameter(field)
     ? 'Hyperparameters of algorithms:'

@@ -3,7 +3,7 @@
  * them.
  */
 
-import type { Command, HelpContext } from 'commander'
+import type { Command, HelpContext, Option } from 'commander'
 import type { CommandExample, Extras } from '../extras.ts'
 import { commandName } from '../system/paths.ts'
 
@@ -99,21 +99,49 @@ export function addExamplesToHelp(program: Command, extras: Extras): Command {
   return program
 }
 
+/** `Own data:` is the topic `own`. */
+const toTopic = ({ helpGroupHeading = 'Options' }: Option) =>
+  helpGroupHeading.split(/\W/)[0].toLowerCase()
+
+/** Names the flags of each topic, so that a search of the help finds them. */
+function formatTopics(command: Command, topics: string[]): string {
+  const help = command.createHelp()
+  const items = topics.map((topic) => {
+    const flags = command.options.flatMap(
+      (option) => (toTopic(option) === topic && option.long) || [],
+    )
+    return `\n--help ${topic}\n${help.boxWrap(flags.join(' ') || 'everything', 76).replace(/^/gm, '    ')}`
+  })
+  return `\nThe settings, by topic:${items.join('')}`
+}
+
 /**
- * `-h` prints only this overview, which fits a screen. `--help` begins with it, and goes on with
- * every flag.
+ * `-h` prints only this overview, which fits a screen. `--help` goes on with the command's own flags,
+ * and `--help TOPIC` lists a group of the run's settings.
  */
 function addShortHelp(command: Command, overview: string): void {
-  command.helpOption('-h, --help', '-h shows the flags that most runs need, and --help all')
-  command.addHelpText('before', overview)
+  command.helpOption(
+    '-h, --help',
+    '-h shows the flags that most runs need, and --help TOPIC others',
+  )
+  const topics = [...new Set(command.options.map(toTopic)), 'all'].filter(
+    (name) => name !== 'options',
+  )
+  const findTopic = () => topics.find((topic) => command.args.includes(topic))
+  command.addHelpText('before', () => (findTopic() ? '' : overview))
+  command.addHelpText('afterAll', () => (findTopic() ? '' : formatTopics(command, topics)))
   const outputWholeHelp = command.outputHelp.bind(command)
   command.outputHelp = (context) => {
-    if (!command.args.includes('-h') || command.args.includes('--help'))
-      return outputWholeHelp(context as HelpContext)
-    command
-      .configureOutput()
-      .writeOut?.(
-        `Usage: ${commandName} ${getCommandPath(command)} [options]    (--help lists all of them)\n\n${overview}`,
-      )
+    const topic = findTopic()
+    if (!topic && command.args.includes('-h') && !command.args.includes('--help'))
+      return command
+        .configureOutput()
+        .writeOut?.(
+          `Usage: ${commandName} ${getCommandPath(command)} [options]    (--help lists more)\n\n${overview}`,
+        )
+    if (topic !== 'all')
+      for (const option of command.options)
+        if (toTopic(option) !== (topic ?? 'options')) option.hideHelp()
+    outputWholeHelp(context as HelpContext)
   }
 }

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { referencePages } from '../../../scripts/tools/reference/pages.ts'
+import { RESULT_TYPES_FILE, resultTypes } from '../../../scripts/tools/reference/result-types.ts'
 import { commandExtras } from '../../extras/commands.ts'
 import { createLabProgram } from '../program.ts'
 import { projectFolder } from '../system/paths.ts'
@@ -13,6 +14,12 @@ it.each(Object.entries(referencePages(commandExtras)))(
     expect(await readFile(path.join(projectFolder, file), 'utf8')).toBe(text)
   },
 )
+
+it('the package’s types of results are what scripts/tools/reference.mts writes', {
+  tags: 'long',
+}, async () => {
+  expect(await readFile(path.join(projectFolder, RESULT_TYPES_FILE), 'utf8')).toBe(resultTypes())
+})
 
 it.each(listSubcommands(createLabProgram(commandExtras)).map(getCommandPath))(
   'lab %s has examples, which the command line accepts',

@@ -38,7 +38,6 @@ import {
 import {
   type EvaluationEvent,
   getErrorMessage,
-  type Insight,
   isPersonalized,
   logIgnored,
   type MetricEvent,
@@ -48,6 +47,7 @@ import {
   type SettingValues,
   toStoredConfig,
 } from '../../engine/index.ts'
+import type { FolderRecorder } from '../../library/api/environment.ts'
 import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
 import { tryLockFolder } from '../system/folder-lock.ts'
@@ -474,21 +474,13 @@ export type ResultsDestination = ({ root: string } | { folder: string }) & {
 }
 
 /** The calls through which a run reports to `recordRun`. */
-export interface RunRecorder {
-  onBegin(summary: RunningSummary): void
-  onEvent(event: MetricEvent): void
-  /** Called with the state of all workers, from which the run can continue. */
-  onSave: CheckpointSink
+export interface RunRecorder extends FolderRecorder {
   /** Returns the workers that `onSave` has written last; null before that. */
   loadCheckpoint(): Promise<SavedWorkers | null>
   /** Whether the run should also take a checkpoint at its end. */
   savesEnd: boolean
-  /** Receives what a worker sends for display. Only the models of the last evaluation are kept. */
-  onInsight(insight: Insight): void
   /** Writes the summary and the models at once, for a run whose attachments take a while. */
   onEnd(summary: RunSummary): Promise<void>
-  /** When it fires, the run should stop and return the results that it has. */
-  signal: AbortSignal
 }
 
 export interface RecordedRun {
@@ -603,6 +595,20 @@ export async function recordRun<Result extends RecordedRun>(
     resultsFolder?.close()
     resumedRun?.releaseLock?.()
   }
+}
+
+/** Records the run of a program, without a word on the terminal. Resolves with the run's folder. */
+export async function recordInFolder(
+  options: Pick<ResultsDestination, 'notes' | 'provenance'> & { root: string; signal: AbortSignal },
+  train: (recorder: RunRecorder) => Promise<RecordedRun>,
+): Promise<string> {
+  await makeResultsFolder(options.root)
+  let folder = options.root
+  const onWritten = (writtenFolder: string) => {
+    folder = writtenFolder
+  }
+  await recordRun({ ...options, onWritten, progress: { handleEvent() {}, finish() {} } }, train)
+  return folder
 }
 
 /** Returns the command that starts a run of this kind. */

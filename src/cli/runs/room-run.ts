@@ -18,8 +18,14 @@ import {
   type MetricEvent,
   type RunConfig,
 } from '../../engine/index.ts'
+import type { EvaluationReporter } from '../../library/api/evaluations.ts'
 import type { RunRecorder } from './results.ts'
-import { collectWorkerStates, findMemberWithWorker, type RoomWorkers } from './room-states.ts'
+import {
+  collectWorkerStates,
+  findMemberWithWorker,
+  type RoomWorkers,
+  readRemainingStates,
+} from './room-states.ts'
 
 const POLL_MS = 250
 /**
@@ -38,6 +44,8 @@ interface RunSnapshot {
   backends: (BackendChoice | null)[]
   /** The number of workers that train now, including those that have joined. */
   workers: number
+  /** The steps of the slowest of these. */
+  step?: number
   events: MetricEvent[]
 }
 
@@ -57,12 +65,14 @@ export interface RoomController extends RoomWorkers {
    */
   poll(): Promise<RunSnapshot | null>
   sendCommand(command: RunCommand): Promise<unknown>
+  /** Trains on, and pauses before this step. Only tabs have it. */
+  runUntil?(step: number): Promise<unknown>
   /** After a crash, opens the room again. Null if nothing has crashed. */
   recoverIfCrashed?(): Promise<RecoveryOutcome | null>
 }
 
 export type RoomListener = Pick<RunRecorder, 'onEvent' | 'signal'> &
-  Partial<RunRecorder> & { onRecovery?(note: string): void }
+  Partial<RunRecorder> & { onRecovery?(note: string): void; evaluations?: EvaluationReporter }
 
 /** The state of this process's checkpointing. */
 type CheckpointState =
@@ -88,7 +98,13 @@ export async function runInRoom(
     name: 'training',
     saveAtMs: performance.now() + CHECKPOINT_INTERVAL.minMs,
   }
+  const hook = listener.evaluations?.hasHook ? listener.evaluations : null
+  const runToNextEvaluation = () => {
+    const step = hook?.nextPause
+    return step ? room.runUntil?.(step) : undefined
+  }
   await room.start(savedWorkers)
+  await runToNextEvaluation()
   for (; ; await sleep(POLL_MS)) {
     const recovery = await room.recoverIfCrashed?.()
     if (recovery) {
@@ -106,10 +122,16 @@ export async function runInRoom(
       restoreReadyWorkers = createWorkerRestorer(room, config, recovery.saved)
       await room.start(recovery.saved)
     }
+    if (recovery) await runToNextEvaluation()
     const run = await room.poll()
     if (!run) continue
     await restoreReadyWorkers()
     const summary = forwardEvents(run)
+    const isPausedForHook =
+      run.phase === 'paused' && (run.step ?? 0) >= (hook?.nextPause ?? Number.POSITIVE_INFINITY)
+    if (hook && (isPausedForHook || run.phase === 'finished'))
+      await hook.inspect(await readRemainingStates(room, run.backends.length))
+    if (run.phase === 'finished' || run.phase === 'stopped') listener.evaluations?.end()
     const saveCheckpoint =
       listener.onSave &&
       (async () => listener.onSave?.(collectWorkerStates(room, config, run.workers)))
@@ -126,7 +148,11 @@ export async function runInRoom(
     )
     checkpointState = nextState
     // The run may have ended since the last poll.
-    if (command) await room.sendCommand(command).catch(logIgnored('run', 'steering the run'))
+    const isResuming = command === 'resume' || (isPausedForHook && !command)
+    const steering = isResuming
+      ? (runToNextEvaluation() ?? room.sendCommand('resume'))
+      : command && room.sendCommand(command)
+    await steering?.catch(logIgnored('run', 'steering the run'))
   }
 }
 

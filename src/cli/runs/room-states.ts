@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SimulatedWorkerState } from '../../cluster/index.ts'
-import { getDataTraits, getErrorMessage, type RunConfig } from '../../engine/index.ts'
+import { getDataTraits, getErrorMessage, logIgnored, type RunConfig } from '../../engine/index.ts'
 import { CheckpointSkipped } from './results.ts'
 
 /** How long a worker may take to report its state. */
@@ -62,6 +62,18 @@ export async function* collectWorkerStates(
     start ??= state.start
     yield { ...state, ...(start && { start }) }
   }
+}
+
+/** Returns the states by rank, with holes for the workers that have left. */
+export async function readRemainingStates(room: RoomWorkers, rankCount: number) {
+  const states: (SimulatedWorkerState | undefined)[] = []
+  for (let rank = 0; rank < rankCount; rank++) {
+    const state = await findMemberWithWorker(room, rank)
+      .then((member) => member?.saveOwn())
+      .catch(logIgnored('run', 'reading a worker whose tab is closing', null))
+    states.push(state ?? undefined)
+  }
+  return states
 }
 
 async function* readMembers(members: RoomMember[]): AsyncGenerator<SimulatedWorkerState> {

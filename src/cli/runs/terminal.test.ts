@@ -19,13 +19,17 @@ async function printedBy(line: string): Promise<string> {
 }
 
 it.each(['run', 'simulate --workers 2'])(
-  '%s -h fits one screen, and --help has every flag',
+  '%s -h fits one screen, and --help has the other flags by topic',
   async (command) => {
     const short = (await printedBy(`${command} -h`)).split('\n')
     expect(short.length).toBeLessThanOrEqual(24)
     expect(short.filter((line) => line.length > 80)).toEqual([])
     expect(short.join()).toContain('--recipe demo')
-    expect(await printedBy(`${command} --help`)).toContain('--lora-rank')
+    const help = await printedBy(`${command} --help`)
+    expect(help.split('\n').length).toBeLessThan(160)
+    expect(help).toMatch(/--alpha.*--resume.*--help training\n.*--lora-rank/s)
+    expect(await printedBy(`${command} --help own`)).toMatch(/^(?!.*--lora-rank).*--class-names/s)
+    expect(await printedBy(`${command} --help all`)).toMatch(/--class-names.*--lora-rank/s)
   },
 )
 

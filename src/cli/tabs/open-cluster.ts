@@ -8,11 +8,18 @@ import { setUp } from '../../../setup/index.mjs'
 import {
   getDataTraits,
   MAX_WORKERS,
+  type MetricEvent,
   type RunConfig,
   type SettingValues,
   usesBackbone,
 } from '../../engine/index.ts'
-import { planWithSettings, printWarnings, resolveWithNotes } from '../../library/api/settings.ts'
+import { checkEvaluationOptions, EvaluationReporter } from '../../library/api/evaluations.ts'
+import {
+  copySettings,
+  planWithSettings,
+  printWarnings,
+  resolveWithNotes,
+} from '../../library/api/settings.ts'
 import {
   createArgumentError,
   createRunHandle,
@@ -20,13 +27,15 @@ import {
   raceWithAbort,
 } from '../../library/index.ts'
 import type * as publicApi from '../../library/playwright.d.ts'
-import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
+import type { EvaluationOptions, RunEvent, Settings } from '../../library/tabswarm.d.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { type DatasetProgress, ensureDataset } from '../datasets/prepare-dataset.ts'
 import { loadModel } from '../library.ts'
+import { type RunRecorder, recordInFolder } from '../runs/results.ts'
 import { getChromiumLaunchOptions, launchChromium } from '../system/chromium.ts'
 import { isPackage } from '../system/paths.ts'
 import { TabsError } from './pages.ts'
+import { recordEnd } from './run-in-tabs.ts'
 import { TabCluster } from './tab-cluster.ts'
 
 const DEFAULT_TABS = 4
@@ -73,6 +82,7 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
 
   async function train(
     settings: Settings | undefined,
+    options: EvaluationOptions,
     emit: (event: RunEvent) => void,
     signal: AbortSignal,
   ): Promise<publicApi.ClusterResult> {
@@ -87,9 +97,34 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
     printWarnings(notes)
     // A lab that is already running prepares its own data sets.
     if (!labUrl) await prepareData(config, emit, AbortSignal.any([signal, closeController.signal]))
-    const { summary, model } = await cluster.train(config, { onEvent: emit, signal }, savedWorkers)
+    let recorder: RunRecorder | undefined
+    const evaluations = new EvaluationReporter(config, options, (event) => {
+      recorder?.onEvent(event)
+      emit(event)
+    })
+    const onEvent = (event: MetricEvent) => evaluations.add(event)
+    const trainInTabs = () =>
+      cluster
+        .train(config, { signal, ...recorder, onEvent, evaluations }, savedWorkers)
+        .catch((error) => {
+          throw evaluations.hookError ?? error
+        })
+    let outcome!: Awaited<ReturnType<typeof trainInTabs>>
+    let folder: string | undefined
+    if (options.out === undefined) outcome = await trainInTabs()
+    else
+      folder = await recordInFolder({ root: options.out, notes, signal }, async (newRecorder) => {
+        recorder = newRecorder
+        outcome = await trainInTabs()
+        return recordEnd(cluster, outcome, recorder, (note) => printWarnings([note]))
+      })
     signal.throwIfAborted()
-    return { summary: { ...summary, notes }, model: model && loadModel(model) }
+    return {
+      summary: { ...outcome.summary, notes },
+      model: outcome.model && loadModel(outcome.model),
+      rows: evaluations.rows,
+      ...(folder && { folder }),
+    }
   }
 
   return {
@@ -97,12 +132,15 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
     get pages() {
       return cluster.pages
     },
-    train(settings, options = {}) {
-      checkOptions(options, ['signal'])
+    train(givenSettings, givenOptions = {}) {
+      checkOptions(givenOptions, ['signal', 'out', 'onEvaluation', 'onRow'])
+      checkEvaluationOptions(givenOptions)
+      const settings = copySettings(givenSettings)
+      const options = { ...givenOptions }
       return createRunHandle((emit, signal) => {
         const previousRunsEnded = allRunsEnded
         const result = raceWithAbort(previousRunsEnded, signal).then(() =>
-          train(settings, emit, signal),
+          train(settings, options, emit, signal),
         )
         allRunsEnded = Promise.allSettled([previousRunsEnded, result])
         return result

@@ -13,7 +13,7 @@ import {
 } from '../../engine/index.ts'
 import type { BrowserChoice } from '../../library/playwright.d.ts'
 import type { RunToTrain } from '../runs/planned-run.ts'
-import { type RecordedRun, SCREENSHOT_FILE } from '../runs/results.ts'
+import { type RecordedRun, type RunRecorder, SCREENSHOT_FILE } from '../runs/results.ts'
 import { launchChromium } from '../system/chromium.ts'
 import { TabCluster } from './tab-cluster.ts'
 
@@ -30,6 +30,7 @@ export async function runInTabs(
   const softwareGpu = browserChoice.softwareGpu || usesCpuBackend
   // After Ctrl-C the browser stays open, so that the results so far can be read.
   const browser = await launchChromium({ ...browserChoice, softwareGpu }, { outlivesSignals: true })
+  const warn = (note: string) => progress.print(`run: warning: ${note}`)
   let cluster: TabCluster | undefined
   try {
     cluster = await TabCluster.open(browser, {
@@ -43,11 +44,11 @@ export async function runInTabs(
       signal: recorder.signal,
     })
     if (shards) await cluster.distributeShards(shards, recorder.signal)
-    const { summary, model: modelFile } = await cluster.train(
+    const outcome = await cluster.train(
       config,
       {
         ...recorder,
-        onRecovery: (note) => progress.print(`run: warning: ${note}`),
+        onRecovery: warn,
         onBegin(summary) {
           for (const [rank, backend] of summary.facts.backends.entries())
             if (backend) progress.print(`run: worker ${rank}: ${describeBackend(backend, config)}`)
@@ -56,31 +57,41 @@ export async function runInTabs(
       },
       savedWorkers,
     )
-    if (modelFile) {
-      const averagedWeights = readSafetensors(modelFile).weights
-      const localModels = isPersonalized(config)
-        ? await cluster.readLocalModels()
-        : [{ rank: 0, file: modelFile }]
-      // The recorder gets two models for each worker: the average of all, and the worker's own.
-      for (const { rank, file } of localModels)
-        recorder.onInsight({
-          type: 'models',
-          rank,
-          step: summary.steps,
-          averaged: averagedWeights,
-          own: readSafetensors(file).weights,
-        })
-    }
-    await recorder.onEnd(summary)
-    const screenshot = await cluster.screenshot().catch((error) => {
-      progress.print(`run: warning: the results have no screenshot: ${getErrorMessage(error)}`)
-      return null
-    })
-    return { summary, attachments: screenshot && { [SCREENSHOT_FILE]: screenshot } }
+    return await recordEnd(cluster, outcome, recorder, warn)
   } finally {
     await cluster?.close()
     await browser.close()
   }
+}
+
+/** Passes the models of an ended run to its recorder, and takes the screenshot. */
+export async function recordEnd(
+  cluster: TabCluster,
+  { summary, model: modelFile }: Awaited<ReturnType<TabCluster['train']>>,
+  recorder: RunRecorder,
+  warn: (note: string) => void,
+): Promise<RecordedRun> {
+  if (modelFile) {
+    const averagedWeights = readSafetensors(modelFile).weights
+    const localModels = isPersonalized(summary.config)
+      ? await cluster.readLocalModels()
+      : [{ rank: 0, file: modelFile }]
+    // The recorder gets two models for each worker: the average of all, and the worker's own.
+    for (const { rank, file } of localModels)
+      recorder.onInsight({
+        type: 'models',
+        rank,
+        step: summary.steps,
+        averaged: averagedWeights,
+        own: readSafetensors(file).weights,
+      })
+  }
+  await recorder.onEnd(summary)
+  const screenshot = await cluster.screenshot().catch((error) => {
+    warn(`the results have no screenshot: ${getErrorMessage(error)}`)
+    return null
+  })
+  return { summary, attachments: screenshot && { [SCREENSHOT_FILE]: screenshot } }
 }
 
 /**

@@ -152,7 +152,13 @@ export class TabCluster {
         config,
         listener,
         savedWorkers,
-      )
+      ).catch(async (error) => {
+        // The tabs would train on, or wait for ever for a program's hook that has thrown.
+        await follower.page
+          .evaluate(() => window.lab.stop())
+          .catch(logIgnored('run', 'stopping a failed run'))
+        throw error
+      })
       if (cachedTunings)
         await tabTuningCache.addNew(
           await follower.page.evaluate(() => window.lab.tunings()),
@@ -278,6 +284,8 @@ export class TabCluster {
         return run
       },
       sendCommand: (command) => follower.page.evaluate((command) => window.lab[command](), command),
+      runUntil: (step) =>
+        follower.page.evaluate((step) => window.lab.checkpoints.runUntil(step), step),
       // The user may have opened further tabs in this browser's window.
       listMembers: () => this.context.pages().map(this.stateTransfer.createRoomMember),
       saveThroughRoom: async () => this.stateTransfer.saveAll(await this.findHostPage()),

@@ -33,8 +33,8 @@ export class WorkerStateTransfer {
     })
 
   /**
-   * @param options.hasServer whether `routes` are mounted. If not, states can only be restored, and
-   * Playwright answers the page's requests instead
+   * @param options.hasServer whether `routes` are mounted. If not, Playwright answers the page's
+   * requests instead
    */
   constructor(private readonly options: { hasServer: boolean }) {}
 
@@ -116,10 +116,16 @@ export class WorkerStateTransfer {
     const chunks: Buffer<ArrayBuffer>[] = []
     this.uploadsByUrl.set(url, chunks)
     try {
+      if (!this.options.hasServer)
+        await page.route(`**${url}`, (route) => {
+          chunks.push(Buffer.from(route.request().postDataBuffer() ?? []))
+          return route.fulfill({ status: 204 })
+        })
       // An idle page collects no garbage. Its blobs would stay in memory, until the browser refuses
       // more.
-      while (await pieces.evaluate(postNextPieces, url)) await page.requestGC()
+      while (await pieces.evaluate(postNextPieces, { url, ...this.options })) await page.requestGC()
       await pieces.dispose()
+      await page.unroute(`**${url}`)
     } finally {
       this.uploadsByUrl.delete(url)
     }
@@ -129,13 +135,19 @@ export class WorkerStateTransfer {
 
 /**
  * Removes the next pieces from the list and posts them. Returns false if none were left. This runs
- * in the page. The body is a blob, because the browser copies any other body to Playwright too.
+ * in the page. For a server, the body is a blob, because the browser copies any other body to
+ * Playwright too.
  */
-async function postNextPieces(pieces: Uint8Array<ArrayBuffer>[], url: string): Promise<boolean> {
+async function postNextPieces(
+  pieces: Uint8Array<ArrayBuffer>[],
+  { url, hasServer }: { url: string; hasServer: boolean },
+): Promise<boolean> {
   const bytesPerPost = 30e6
   let count = 0
   for (let bytes = 0; count < pieces.length && bytes < bytesPerPost; count++)
     bytes += pieces[count].length
-  if (count > 0) await fetch(url, { method: 'POST', body: new Blob(pieces.splice(0, count)) })
+  const blob = new Blob(pieces.splice(0, count))
+  if (count > 0)
+    await fetch(url, { method: 'POST', body: hasServer ? blob : await blob.arrayBuffer() })
   return count > 0
 }

@@ -32,6 +32,7 @@ type ActiveState = Exclude<HostState, { name: 'idle' }>
 export type HostEvent =
   | { type: 'start'; request: StartRequest }
   | { type: 'pause' | 'resume' | 'stepRound'; observation: Observation }
+  | { type: 'runUntil'; until: number }
   | { type: 'stop'; requesterName: string }
   /** While `isSaving`, all tabs send their workers' states to the host, for a checkpoint. */
   | { type: 'setSaving'; isSaving: boolean }
@@ -119,6 +120,8 @@ function decideDuringRun({ name: stateName, status }: ActiveState, event: HostEv
     case 'stepRound':
       if (stateName === 'preparing') return notReadyRefusal
       return trainUntil(choosePauseStep(status, event.observation))
+    case 'runUntil':
+      return stateName === 'preparing' ? publish({ until: event.until }) : trainUntil(event.until)
     case 'resume':
       if (stateName === 'preparing') return notReadyRefusal
       return publish({ phase: 'running', until: null, saving: false, message: '' })

@@ -266,6 +266,7 @@ const requestSchema = z.discriminatedUnion('type', [
     evaluatesAtStart: z.boolean().optional(),
   }),
   continuationSchema,
+  z.object({ type: z.literal('runUntil'), until: countSchema }),
   ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) =>
     z.object({ type: z.literal(type) }),
   ),

@@ -145,6 +145,7 @@ export class RunHost {
     }
     if (request.type === 'stop')
       return this.dispatch({ type: 'stop', requesterName: findTabName(this.room, requesterId) })
+    if (request.type === 'runUntil') return this.dispatch(request)
     return this.dispatch({ type: request.type, observation: this.observer.observe() })
   }
 

@@ -104,6 +104,8 @@ export interface LabAutomation {
      * Resolves with its step, or with null if this browser has none with all initial workers.
      */
     continueRun(runId: string): Promise<number | null>
+    /** Trains on, and pauses before this step. Allowed while the run is prepared. */
+    runUntil(step: number): Promise<void>
     /** Whether this tab trains the worker with this number. */
     hasWorker(worker: number): boolean
     /** Returns one part of the worker's state, serialized. */

@@ -114,6 +114,8 @@ export const evaluationEvent = z.object({
    */
   averagedAccuracy: numberOrNull,
   averagedLoss: numberOrNull,
+  /** What a program's `onEvaluation` has returned; the same on every worker. */
+  own: z.record(z.string(), numberOrNaN).optional(),
   /** accuracy of this worker's local model for each class */
   classAccuracy: accuracies,
   averagedClassAccuracy: accuracies.nullable(),

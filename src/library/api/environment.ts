@@ -1,4 +1,24 @@
-import type { ChargeStore, WorkerCommand, WorkerEvent } from '../../cluster/index.ts'
+import type {
+  ChargeStore,
+  CheckpointSink,
+  RunningSummary,
+  RunSummary,
+  WorkerCommand,
+  WorkerEvent,
+} from '../../cluster/index.ts'
+import type { Insight, MetricEvent, Provenance } from '../../engine/index.ts'
+
+/** The calls through which a run reports to the writer of its folder. */
+export interface FolderRecorder {
+  onBegin(summary: RunningSummary): void
+  onEvent(event: MetricEvent): void
+  /** Receives what a worker sends for display. Only the models of the last evaluation are kept. */
+  onInsight(insight: Insight): void
+  /** Called with the state of all workers, from which the run can continue. */
+  onSave: CheckpointSink
+  /** When it fires, the run should stop and return the results that it has. */
+  signal: AbortSignal
+}
 
 /** The handle of a thread that does the training. */
 export interface StartedWorker {
@@ -20,6 +40,11 @@ export interface Environment {
     datasetsUrl: string,
   ): StartedWorker
   cores: number
+  /** Writes a run into a new folder in `root`, and resolves with its path. Absent in a page. */
+  recordInFolder?(
+    options: { root: string; notes: string[]; provenance?: Provenance; signal: AbortSignal },
+    train: (recorder: FolderRecorder) => Promise<{ summary: RunSummary }>,
+  ): Promise<string>
   /** Has the privacy budgets that this device has spent. */
   chargeStore: ChargeStore
   /** The URL of the lab's server, which serves data sets and resolves room codes; null in Node. */

@@ -48,7 +48,7 @@ import { createRunHandle, raceWithAbort } from '../run.ts'
 import type * as tabswarm from '../tabswarm.d.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { createPublicModel, describeRunOutcome } from './model.ts'
-import { planWithSettings, printWarnings, resolveWithNotes } from './settings.ts'
+import { copySettings, planWithSettings, printWarnings, resolveWithNotes } from './settings.ts'
 
 const JOIN_TIMEOUT_MS = 60_000
 /** After leaving, WebRTC stays open this long, so that the last messages are sent. */
@@ -212,7 +212,11 @@ class ProgramInRoom implements tabswarm.Room {
       .filter((count) => count >= MIN_EXAMPLES)
   }
 
-  train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
+  train(
+    givenSettings?: tabswarm.Settings,
+    { signal }: { signal?: AbortSignal } = {},
+  ): tabswarm.Run {
+    const settings = copySettings(givenSettings)
     return createRunHandle(async (emit, signal) => {
       const { coordinator } = this.tab
       const { config, notes, saved } = await planWithSettings(settings, (choices, options) =>

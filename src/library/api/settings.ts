@@ -72,6 +72,19 @@ export async function planWithSettings<
   }
 }
 
+/**
+ * Copies settings at the moment of a call, because the program may change them before its run
+ * begins. Unlike `structuredClone`, this leaves wrong values for the checks that name them.
+ */
+export function copySettings<Value>(value: Value): Value {
+  if (value instanceof Uint8Array) return Uint8Array.from(value) as Value
+  if (value instanceof ArrayBuffer) return value.slice(0) as Value
+  if (Array.isArray(value)) return value.map(copySettings) as Value
+  if (Object.prototype.toString.call(value) !== '[object Object]') return value
+  const entries = Object.entries(value as object).map(([key, part]) => [key, copySettings(part)])
+  return Object.fromEntries(entries)
+}
+
 /** Imports the setting `model` if it holds the bytes of an ONNX file. */
 async function importOnnxModel(settings?: Settings): Promise<OnnxImport | undefined> {
   const { model, normalization, layers }: Record<string, unknown> = settings ?? {}

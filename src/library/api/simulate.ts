@@ -4,12 +4,7 @@
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import {
-  isBriefRun,
-  RunningSummary,
-  toModelWithProvenance,
-  type WorkerEvent,
-} from '../../cluster/index.ts'
+import { toModelWithProvenance } from '../../cluster/index.ts'
 import {
   ConfigError,
   getDataTraits,
@@ -38,26 +33,28 @@ import { matchTables } from '../../extras/own-data/tables/match-tables.ts'
 import { getTableOutline } from '../../extras/own-data/tables/outline.ts'
 import { createArgumentError } from '../argument-error.ts'
 import { parseLabUrl } from '../room-link.ts'
-import { createRunHandle, raceWithAbort } from '../run.ts'
-import type { Data, Run, Settings, TextData } from '../tabswarm.d.ts'
-import type { Environment, StartedWorker } from './environment.ts'
+import { createRunHandle } from '../run.ts'
+import type { Settings, simulate } from '../tabswarm.d.ts'
+import type { Environment } from './environment.ts'
+import { checkEvaluationOptions } from './evaluations.ts'
 import { createPublicModel, describeRunOutcome } from './model.ts'
-import { planWithSettings, printWarnings, resolveWithNotes } from './settings.ts'
+import { copySettings, planWithSettings, printWarnings, resolveWithNotes } from './settings.ts'
+import { ThreadSimulation } from './thread-simulation.ts'
 
-interface SimulateOptions {
-  data?: Data | TextData | readonly (Data | TextData)[]
-  /** the URL of the lab's server, from which a page loads data sets */
-  lab?: string | URL
-  signal?: AbortSignal
-}
+type SimulateOptions = NonNullable<Parameters<typeof simulate>[1]>
 
 /** Simulates the workers in a training thread. */
 export function runSimulation(
   environment: Environment,
-  settings?: Settings,
-  { data, lab, signal }: SimulateOptions = {},
-): Run {
+  givenSettings?: Settings,
+  { data, lab, signal, ...evaluationOptions }: SimulateOptions = {},
+): ReturnType<typeof simulate> {
+  const settings = copySettings(givenSettings)
   return createRunHandle(async (emit, signal) => {
+    checkEvaluationOptions(evaluationOptions)
+    const { out } = evaluationOptions
+    if (out !== undefined && !environment.recordInFolder)
+      throw createArgumentError('out', out, 'none in a page, which has no files')
     const {
       config,
       shards,
@@ -77,69 +74,38 @@ export function runSimulation(
     const labUrl = lab === undefined ? environment.lab : parseLabUrl(lab)
     const datasetsUrl = labUrl ? new URL('datasets/', labUrl).href : ''
     printWarnings(notes)
-    const backends = Array.from({ length: config.workers }, () => null)
-    const summary = new RunningSummary({ run: '', simulated: true, config, backends })
-    const runId = bytesToHex(randomBytes(16))
-    let trainingThread: StartedWorker | undefined
-    let hasFinished = false
-    const averagedWeights = new Promise<Float32Array>((resolve, reject) => {
-      let weights: Float32Array = new Float32Array()
-      let finishedCount = 0
-      const handleWorkerEvent = (event: WorkerEvent) => {
-        // The thread may still report on the run that it had before.
-        if ('run' in event && event.run !== runId) return
-        if (event.type === 'progress')
-          emit({ type: 'preparing', stage: event.stage, fraction: event.fraction })
-        else if (event.type === 'ready') trainingThread?.post({ type: 'go' })
-        else if (event.type === 'failed') reject(new Error(event.message))
-        else if (
-          event.type === 'insight' &&
-          event.insight.type === 'models' &&
-          event.insight.rank === 0
-        )
-          weights = event.insight.averaged
-        else if (event.type === 'metrics') {
-          event.events.forEach(emit)
-          for (const metric of event.events) summary.add(metric)
-          finishedCount += event.events.filter(({ type }) => type === 'finished').length
-          if (finishedCount === config.workers) resolve(weights)
-        }
-      }
-      trainingThread = environment.startWorker(
-        handleWorkerEvent,
-        (message) => reject(new Error(message)),
-        datasetsUrl,
+    const run = bytesToHex(randomBytes(16))
+    const simulation = new ThreadSimulation(
+      environment,
+      { type: 'simulate', run, config, datasetsUrl, userExamples: shards, saved },
+      evaluationOptions,
+      emit,
+    )
+    let folder: string | undefined
+    if (out === undefined) await simulation.run(signal)
+    else
+      folder = await environment.recordInFolder?.(
+        { root: out, notes: [...notes], provenance, signal },
+        (recorder) => simulation.run(recorder.signal, recorder),
       )
-      trainingThread.post({ type: 'cores', maxCount: isBriefRun(config) ? 1 : environment.cores })
-      trainingThread.post({
-        type: 'simulate',
-        run: runId,
+    signal.throwIfAborted()
+    const { summary, weights, rows } = simulation
+    const { privacy, disagreement, warnings = [] } = summary.build('finished')
+    printWarnings(warnings)
+    const trainedModel = {
+      ...toModelWithProvenance(config, weights, privacy, provenance),
+      given: inputForm,
+    }
+    return {
+      ...createPublicModel(trainedModel, environment),
+      ...describeRunOutcome(
         config,
-        datasetsUrl,
-        userExamples: shards,
-        saved,
-      })
-    })
-    try {
-      const weights = await raceWithAbort(averagedWeights, signal)
-      hasFinished = true
-      const { privacy, disagreement, warnings = [] } = summary.build('finished')
-      printWarnings(warnings)
-      const trainedModel = {
-        ...toModelWithProvenance(config, weights, privacy, provenance),
-        given: inputForm,
-      }
-      return {
-        ...createPublicModel(trainedModel, environment),
-        ...describeRunOutcome(
-          config,
-          summary.events().findLast((metric) => metric.type === 'evaluation'),
-          [...notes, ...warnings],
-          disagreement,
-        ),
-      }
-    } finally {
-      trainingThread?.close(hasFinished)
+        summary.events().findLast((metric) => metric.type === 'evaluation'),
+        [...notes, ...warnings],
+        disagreement,
+      ),
+      rows,
+      ...(folder && { folder }),
     }
   }, signal)
 }

@@ -81,6 +81,7 @@ const structuredFields = [
   'direction',
   'mainClasses',
   'datasetCopy',
+  'own',
 ]
 const eventFields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
 const trailingColumns = [
@@ -125,8 +126,17 @@ export function buildEventTable(events: MetricEvent[]): Table {
         ? { ...event, ...disagreementByStep.get(event.step) }
         : flattenEvent(event),
   )
-  return [eventColumns, ...rows.map((row) => eventColumns.map((column) => row[column]))]
+  const columns = [
+    ...eventColumns,
+    ...listOwnNames(events.filter((event) => event.type === 'evaluation')),
+  ]
+  return [columns, ...rows.map((row) => columns.map((column) => row[column]))]
 }
+
+/** The names of a program's own metrics. */
+const listOwnNames = (evaluations: readonly WorkerEvaluation[]) => [
+  ...new Set(evaluations.flatMap(({ own = {} }) => Object.keys(own))),
+]
 
 function flattenEvent(event: MetricEvent): Record<string, unknown> {
   switch (event.type) {
@@ -147,6 +157,7 @@ function flattenEvent(event: MetricEvent): Record<string, unknown> {
       }
     }
     case 'evaluation':
+      return { ...event.own, ...event }
     case 'sketch':
     case 'view':
     case 'refused':
@@ -191,6 +202,7 @@ export function buildWorkerTable(
     (maxCount, { length }) => Math.max(maxCount, length),
     config.workers,
   )
+  const ownNames = listOwnNames(evaluations.flat())
   const ranks = Array.from({ length: workerCount }, (_, rank) => rank)
   const workerColumns = usesClientSampling(config)
     ? []
@@ -201,6 +213,7 @@ export function buildWorkerTable(
       'epoch',
       ...sharedColumns,
       ...workerColumns.map(({ name, rank }) => `${name} ${rank}`),
+      ...ownNames,
     ],
     ...evaluations.map((resultsByRank) => {
       const [firstResult] = resultsByRank.filter(Boolean)
@@ -209,6 +222,7 @@ export function buildWorkerTable(
         firstResult.epoch,
         ...sharedColumns.map((name) => firstResult[name]),
         ...workerColumns.map(({ name, rank }) => resultsByRank[rank]?.[name]),
+        ...ownNames.map((name) => firstResult.own?.[name]),
       ]
     }),
   ]

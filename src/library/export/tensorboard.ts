@@ -82,6 +82,7 @@ export async function* generateTensorboardRecords(
       scalars.push(
         ...tagScalars('averaged_model', { ...score, test_loss: event.averagedLoss }),
         ...tagScalars('all', {
+          ...event.own,
           consensus_distance: event.consensusDistance,
           train_loss: event.meanTrainingLoss,
         }),

@@ -18,6 +18,7 @@ import type { WorkerLine } from '../../record/charts/chart.ts'
 import { resolveXAxis } from '../../record/charts/chart.ts'
 import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
 import { listCharts, listEmbeddableCharts } from '../../record/charts/index.ts'
+import { hasOwnMetrics, ownMetricsChart } from '../../record/charts/own-metrics.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { findOwnRank } from '../../record/cluster-view.ts'
@@ -54,6 +55,9 @@ export function Charts({ only: onlyChartNames }: { only?: readonly string[] }) {
   const hasPersonalizedRun = useLab(({ run, earlierRuns }) =>
     [run, ...earlierRuns].some((shownRun) => shownRun && isPersonalized(shownRun.config)),
   )
+  const showsOwnMetrics = useLab(
+    ({ replay }) => replay !== null && hasOwnMetrics(replay.cursor.recording.allMetrics),
+  )
   const lessonStep = useLab(({ lesson }) => lesson && getLessonStep(lesson))
   const charts = useMemo(() => {
     const defaultCharts = listCharts(task, isCrossDevice, hasPersonalizedRun && !isCrossDevice)
@@ -64,8 +68,14 @@ export function Charts({ only: onlyChartNames }: { only?: readonly string[] }) {
       ? requestedNames.flatMap((name) => embeddableCharts.filter((chart) => chart.name === name))
       : defaultCharts.filter(({ name }) => MAIN_CHART_NAMES.includes(name))
     if (onlyChartNames && leadingCharts.length > 0) return leadingCharts
-    return [...new Set([...leadingCharts, ...defaultCharts])]
-  }, [task, isCrossDevice, hasPersonalizedRun, lessonStep, onlyChartNames])
+    return [
+      ...new Set([
+        ...leadingCharts,
+        ...(showsOwnMetrics ? [ownMetricsChart] : []),
+        ...defaultCharts,
+      ]),
+    ]
+  }, [task, isCrossDevice, hasPersonalizedRun, lessonStep, onlyChartNames, showsOwnMetrics])
   const runId = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [runId])

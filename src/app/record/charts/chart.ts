@@ -56,7 +56,7 @@ export interface Chart {
     run?: TrafficContext,
   ): ChartRow[]
   /** Lists the lines to draw, given one line for each worker. */
-  listLines(workerLines: RowLine[]): RowLine[]
+  listLines(workerLines: RowLine[], metrics?: MetricsStore): RowLine[]
   /** Lists published results to mark in the chart for comparison. */
   listReferences?(config: RunConfig): ReferencePoint[]
   /**

@@ -76,10 +76,10 @@ const NOTE_KIND = 2
 const FINISHED_KIND = 3
 const SKETCH_KIND = 4
 
-/** Accuracy on the test images of each class. */
+/** The parts of an evaluation that fit no column: results by class, and a program's own metrics. */
 export type ClassAccuracies = Pick<
   EvaluationEvent,
-  'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'
+  'classAccuracy' | 'averagedClassAccuracy' | 'classSupport' | 'own'
 >
 
 /** Everything one worker has reported in this run. */
@@ -466,6 +466,7 @@ export class MetricsStore {
       classAccuracy: event.classAccuracy,
       averagedClassAccuracy: event.averagedClassAccuracy,
       classSupport: event.classSupport,
+      ...(event.own && { own: event.own }),
     })
     this.evaluationCount++
   }

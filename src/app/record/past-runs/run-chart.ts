@@ -51,7 +51,7 @@ export function describeRunChart(
     return [line, { ...line, name: chartTexts.lines.averaged, points: dots, isDots: true }]
   })
   const isCompared = !view.keepsWorkerLines && earlierLines.some(({ points }) => points.length > 1)
-  const allLines = chart.listLines(workerLines)
+  const allLines = chart.listLines(workerLines, metrics)
   const lines = isCompared ? reduceToSummary(allLines, metrics) : allLines
   const yLabels = [chart.y.label, smoothing !== 'off' && chartTexts.smoothing[smoothing]]
   return {

@@ -7,6 +7,7 @@ import { reportCommand } from './report.ts'
 import { sweepCommand } from './sweep.ts'
 
 export const experimentCommands: CommandExtra = {
+  helpGroup: 'Compare and publish:',
   commands: (extras) => [
     sweepCommand(),
     paperCommand(),

@@ -16,6 +16,7 @@ const checkoutOnlyExamples: NonNullable<CommandExtra['examples']> = [
 ]
 
 export const measureCommands: CommandExtra = {
+  helpGroup: 'Check and measure:',
   commands: () => [createVerifyCommand(), createQuadraticCommand(), createBenchCommand()],
   examples: [
     [

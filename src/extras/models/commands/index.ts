@@ -5,6 +5,7 @@ import { createExporterCommand } from './exporter.ts'
 import { importModelFromFlags } from './read-onnx.ts'
 
 export const modelCommands: CommandExtra = {
+  helpGroup: 'Use models:',
   commands: () => [createEvaluateCommand(), createExporterCommand()],
   examples: [
     ['evaluate results/RUN/model.safetensors', 'tests a model on all test images of its data set'],

@@ -8,6 +8,7 @@ import { addWorkerFlags, openWorkerData } from './worker-data.ts'
 import { createWriteCommand } from './write.ts'
 
 export const ownDataCommands: CommandExtra = {
+  helpGroup: 'Use models:',
   commands: () => [createPredictCommand(), createWriteCommand()],
   examples: [
     [

@@ -2,9 +2,10 @@
  * Handles `--dataset folder:PATH`, `texts:PATH` and `table:PATH` for every command.
  */
 
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import type { UserDataFiles } from '../../../cli/extras.ts'
 import { planWithFlags } from '../../../cli/flags/config-flags.ts'
+import { OWN_DATA_GROUP } from '../../../cli/flags/flag-help.ts'
 import { modalities, type TrainedModel } from '../../../engine/index.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
 import { type PreparedRun, prepareUserDataRun } from '../pipeline/prepare.ts'
@@ -17,9 +18,11 @@ type Flags = Record<string, unknown>
 
 export const addUserDataFlags = (command: Command): Command =>
   addTableFlags(
-    command.option(
-      '--owners <file or column>',
-      'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner. With Parquet, .npz or table:FILE: the column that says whose each row is. Each owner is a worker',
+    command.addOption(
+      new Option(
+        '--owners <file or column>',
+        'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner. With Parquet, .npz or table:FILE: the column that says whose each row is. Each owner is a worker',
+      ).helpGroup(OWN_DATA_GROUP),
     ),
   )
 

@@ -4,6 +4,7 @@
  */
 
 import { type Command, Option } from 'commander'
+import { OWN_DATA_GROUP } from '../../../../cli/flags/flag-help.ts'
 import { suggestNames } from '../../../../cli/flags/flag-values.ts'
 import {
   ConfigError,
@@ -31,7 +32,6 @@ import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.t
 
 export const TABLE_PREFIX = modalities.tabular.userData.pathPrefix
 
-const HELP_GROUP = 'With --dataset table:FILE:'
 const TARGET_KINDS = ['class', 'number']
 
 /** Adds the flags that say how to read a file. */
@@ -71,7 +71,7 @@ export function addTableFlags(command: Command): Command {
       'the only columns to learn from, even if they seem to number the rows',
     ),
   ]
-  for (const flag of flags) command.addOption(flag.helpGroup(HELP_GROUP))
+  for (const flag of flags) command.addOption(flag.helpGroup(OWN_DATA_GROUP))
   return addCellFlags(command)
 }
 
@@ -83,8 +83,8 @@ export function addCellFlags(command: Command): Command {
       `what columns hold, where the lab guesses wrong: --types district=category,weight=number. Types: ${columnTypes.join(', ')}`,
     ),
   ]
-  for (const flag of flags) command.addOption(flag.helpGroup(HELP_GROUP))
-  return addReadingFlags(command, HELP_GROUP)
+  for (const flag of flags) command.addOption(flag.helpGroup(OWN_DATA_GROUP))
+  return addReadingFlags(command, OWN_DATA_GROUP)
 }
 
 export const parseCommaList = (text = ''): string[] =>
