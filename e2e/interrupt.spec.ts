@@ -30,6 +30,7 @@ test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulato
     'config.json',
     'dashboard.png',
     'metrics.jsonl',
+    'model.safetensors',
     'saved-run.npz',
     'summary.json',
   ])

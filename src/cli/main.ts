@@ -20,6 +20,7 @@ import { setUpNodeGpu } from './system/set-up.ts'
 import { watchStandardStreams } from './system/standard-streams.ts'
 import { enableWideSimd } from './system/wide-vectors.ts'
 import { isDiskFull } from './system/write-error.ts'
+import { endDawnThreads } from './threads/end-thread.ts'
 
 /** The exit code that shells report for a process killed by SIGINT, which Ctrl-C sends: 128 + 2. */
 const SIGINT_EXIT_CODE = 130
@@ -53,6 +54,7 @@ try {
 
 // The command is over, so threads and connections that are still open must not keep the process
 // alive.
+await endDawnThreads()
 process.stdout.write('', () => process.exit())
 
 /** A full disk can also stop a download, a lock file or a database; null for any other error. */

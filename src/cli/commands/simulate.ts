@@ -83,7 +83,8 @@ export function createSimulateCommand(extras: Extras): Command {
     if (
       usesClientSampling(run.config) &&
       run.origins.workers === 'schema' &&
-      flags.config === undefined
+      flags.config === undefined &&
+      !run.unsavedRun
     ) {
       run.config.workers = Math.min(
         getMaxWorkersForClients(run.config),

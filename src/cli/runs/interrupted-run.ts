@@ -3,7 +3,8 @@
  * comes closest.
  */
 
-import { stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import {
   CheckpointError,
@@ -30,7 +31,7 @@ import {
   ResultsError,
   readRunSummary,
 } from './results.ts'
-import type { InterruptedRun } from './types.ts'
+import type { InterruptedRun, UnsavedRun } from './types.ts'
 
 /** The flags that were given together with --resume. */
 type ResumeFlags = Record<string, unknown>
@@ -58,6 +59,32 @@ export async function readInterruptedRun(
       `--resume got ${JSON.stringify(resumePath)}; expected its folder, ${path.dirname(resumePath)}, where the metrics are`,
     )
   return { folder: null, checkpoint }
+}
+
+/**
+ * Locks the folder if its run has no checkpoint yet, and loses nothing by beginning again. One that
+ * began from a model's file or lost a worker would not be the same run.
+ * @throws ResultsError if another process writes there
+ */
+export async function lockUnsavedRun(folder: string): Promise<UnsavedRun | undefined> {
+  // The folder of a finished run may be read-only, so it is only locked if that can be of use.
+  if (!(await canBeginAgain(folder))) return undefined
+  const releaseLock = lockRunFolder(folder)
+  if (await canBeginAgain(folder))
+    return { folder, run: (await readRunSummary(folder))?.run, releaseLock }
+  releaseLock()
+  return undefined
+}
+
+async function canBeginAgain(folder: string): Promise<boolean> {
+  const has = (name: string) => existsSync(path.join(folder, name))
+  const config = await readFile(path.join(folder, 'config.json'), 'utf8')
+    .then(JSON.parse)
+    .catch(() => null)
+  if (!config || config.parent || has(CHECKPOINT_FILE)) return false
+  const summary = await readRunSummary(folder)
+  if (!summary) return !has(MODEL_FILE)
+  return (summary.status === 'unfinished' || summary.steps === 0) && !summary.warnings?.length
 }
 
 async function lockAndReadRunFolder(folder: string, flags: ResumeFlags): Promise<InterruptedRun> {

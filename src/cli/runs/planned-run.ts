@@ -30,12 +30,12 @@ import { createInterruptSignal } from '../system/interrupt.ts'
 import { readTrainedModelFile } from '../system/read-files.ts'
 import { resolveDefaultPath } from '../system/user-paths.ts'
 import { formatDemoReport } from './demo-report.ts'
-import { listUserDataFlags, readInterruptedRun } from './interrupted-run.ts'
+import { listUserDataFlags, lockUnsavedRun, readInterruptedRun } from './interrupted-run.ts'
 import { formatRunResult } from './result-table.ts'
 import { makeResultsFolder, type RecordedRun, type RunRecorder, recordRun } from './results.ts'
 import { RunProgress } from './run-progress.ts'
 import { resolveRunSettings } from './run-settings.ts'
-import type { InterruptedRun, RunSettings } from './types.ts'
+import type { InterruptedRun, RunSettings, UnsavedRun } from './types.ts'
 
 export interface RunFlags extends Record<string, unknown> {
   from?: string
@@ -68,6 +68,7 @@ export interface PlannedRun extends Partial<RunSettings> {
   links?: LinkModel
   /** The run that --resume names. */
   resumed?: InterruptedRun
+  unsavedRun?: UnsavedRun
   /** The model that --from names, or that --model imports. */
   initialModel?: TrainedModel
   /** The flags that a command to resume this run needs in order to find the user's data. */
@@ -91,6 +92,20 @@ export async function planRun(
         message: `got ${flags.from}, but --resume goes on with the models of its run`,
       },
     ])
+  const unsavedRun = flags.resume === undefined ? undefined : await lockUnsavedRun(flags.resume)
+  if (unsavedRun) {
+    const { folder } = unsavedRun
+    process.stderr.write(`the run in ${folder} has no checkpoint yet, so it begins again\n`)
+    const anew = {
+      config: path.join(folder, 'config.json'),
+      out: path.dirname(folder),
+      resume: undefined,
+    }
+    return {
+      ...(await planRun(extras, { ...flags, ...anew }, command, { isSimulated })),
+      unsavedRun,
+    }
+  }
   const resumed =
     flags.resume === undefined ? undefined : await readInterruptedRun(flags.resume, flags)
   const parentModel = flags.from === undefined ? undefined : await readTrainedModelFile(flags.from)
@@ -193,6 +208,7 @@ export async function executeRun<Result extends RecordedRun>(
   }
   const destination = {
     root: out,
+    unsavedRun: run.unsavedRun,
     files: userData?.files,
     provenance: userData?.provenance,
     notes,

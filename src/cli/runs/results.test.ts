@@ -215,6 +215,11 @@ describe('results on disk', () => {
     expect(results).toMatchObject({ error: null, config, summary, events })
     expect(results.header).toEqual({
       type: 'header',
+      backends: [
+        expect.objectContaining({ name: 'wasm' }),
+        expect.objectContaining({ name: 'wasm' }),
+      ],
+      notes: [],
       schema: 'tabswarm/metrics/1',
       run: 'run-id',
       simulated: true,

@@ -21,10 +21,12 @@ import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { errorCode } from '../../../setup/files.mjs'
 import {
+  averageStates,
   type Checkpoint,
   type CheckpointSink,
   createMetricHeader,
   type MetricHeader,
+  type OpenedCheckpoint,
   openCheckpoint,
   type RunningSummary,
   type RunSummary,
@@ -59,7 +61,7 @@ import { WriteError } from '../system/write-error.ts'
 import { keepCopy, writeOutput } from '../system/write-output.ts'
 import { hasOnlyEventsAfter } from './edited-metrics.ts'
 import type { RunProgress } from './run-progress.ts'
-import type { InterruptedRun } from './types.ts'
+import type { InterruptedRun, UnsavedRun } from './types.ts'
 
 /**
  * Returns the name of a run's folder, such as `2026-11-20T12-00-00-d-sum-ring-4`. Names sort by
@@ -117,7 +119,7 @@ export function lockRunFolder(folder: string): () => void {
 export const SUMMARY_INTERVAL_MS = 5_000
 /** The file from which an interrupted run continues. */
 export const CHECKPOINT_FILE = 'saved-run.npz'
-/** The averaged model of the last evaluation. */
+/** The averaged model of the last evaluation or checkpoint. */
 export const MODEL_FILE = 'model.safetensors'
 /** The dashboard at the end of a run in tabs. */
 export const SCREENSHOT_FILE = 'dashboard.png'
@@ -165,6 +167,7 @@ class ResultsFolder {
     const existingFolder = resumedRun?.isLonger ? null : resumedRun?.folder
     this.path =
       existingFolder ??
+      destination.unsavedRun?.folder ??
       ('folder' in destination
         ? destination.folder
         : createUniqueFolder(path.join(destination.root, createRunFolderName(facts.config))))
@@ -175,7 +178,8 @@ class ResultsFolder {
     this.hasCheckpoint = Boolean(existingFolder)
     try {
       // A resumed run brings the lock of its folder, and a sweep has one for all its runs.
-      if (!existingFolder && 'root' in destination) this.releaseLock = lockRunFolder(this.path)
+      if (!existingFolder && 'root' in destination)
+        this.releaseLock = destination.unsavedRun?.releaseLock ?? lockRunFolder(this.path)
       removeTemporaryFiles(this.path)
       if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
       else this.createFiles(resumedRun)
@@ -223,10 +227,12 @@ class ResultsFolder {
   /**
    * Writes a checkpoint. Workers are written one at a time, because all of them may not fit into
    * memory.
+   * @param createModelFiles its files are written first, so that no checkpoint is without them
    */
   async writeCheckpoint(
     workers: Parameters<CheckpointSink>[0],
     links: Checkpoint['links'],
+    createModelFiles: (saved: OpenedCheckpoint) => Promise<Record<string, Uint8Array>>,
   ): Promise<void> {
     if (this.hasFailed) return
     const { run, config, simulated } = this.summary.facts
@@ -265,7 +271,15 @@ class ResultsFolder {
       recordMetricsPosition,
     )
     try {
-      await replaceFile(path.join(this.path, CHECKPOINT_FILE), streamCheckpoint(checkpoint))
+      const file = path.join(this.path, CHECKPOINT_FILE)
+      await replaceFile(file, streamCheckpoint(checkpoint), async (newFile) => {
+        // A finished run has its model, and a sweep needs none before that.
+        if ('root' in this.destination && this.finishedEvents.length === 0)
+          await this.writeResults(
+            await createModelFiles(await openCheckpoint(await openRangeReader(newFile))),
+          )
+        return file
+      })
       this.hasCheckpoint = true
     } catch (error) {
       if (error !== readError) return this.fail(error)
@@ -295,8 +309,7 @@ class ResultsFolder {
         this.metricsDescriptor,
         this.finishedEvents.splice(0).map(formatJsonLine).join(''),
       )
-      for (const [name, content] of Object.entries(attachments ?? {}))
-        await this.writeResult(name, content)
+      await this.writeResults(attachments ?? {})
       // A sweep has tables of its own, and too many runs to keep their last checkpoints.
       const isInSweep = !('root' in this.destination)
       if (!isInSweep) await this.writeWorkerTable()
@@ -346,6 +359,10 @@ class ResultsFolder {
   private async writeSummary(summary: RunSummary): Promise<void> {
     await promisify(fdatasync)(this.metricsDescriptor)
     await this.writeResult('summary.json', formatJsonFile(summary))
+  }
+
+  private async writeResults(files: Record<string, Uint8Array>): Promise<void> {
+    for (const [name, content] of Object.entries(files)) await this.writeResult(name, content)
   }
 
   /** Brings a file up to date, and keeps a copy if a person has edited it since the last time. */
@@ -464,6 +481,8 @@ export const formatJsonFile = (value: unknown) => `${JSON.stringify(value, null,
  * `provenance` into its model files.
  */
 export type ResultsDestination = ({ root: string } | { folder: string }) & {
+  /** A run that begins again in its folder. */
+  unsavedRun?: UnsavedRun
   files?: Record<string, string>
   choices?: SettingValues
   provenance?: Provenance
@@ -518,21 +537,31 @@ export async function recordRun<Result extends RecordedRun>(
   const weightsByFileName = new Map<string, Float32Array>()
   const writeFailure = new AbortController()
   let resultsFolder = null as ResultsFolder | null
+  let checkpointStep = 0
+  function createModelFiles(name: string, weights: Float32Array, { config, privacy }: RunSummary) {
+    const trainedModel = toModelWithProvenance(config, weights, privacy, destination.provenance)
+    return {
+      [name]: writeSafetensors(trainedModel),
+      ...destination.createModelSideFiles?.(name, trainedModel),
+    }
+  }
+  /** It replaces the model of an earlier evaluation. */
+  async function createCheckpointModel({ config, steps, readWorker }: OpenedCheckpoint) {
+    checkpointStep = steps
+    weightsByFileName.delete(MODEL_FILE)
+    const { averaged } = await averageStates(config, readWorker)
+    return createModelFiles(
+      MODEL_FILE,
+      averaged,
+      (resultsFolder as ResultsFolder).summary.build('unfinished'),
+    )
+  }
   async function writeResults({ summary, attachments }: RecordedRun): Promise<void> {
     writeFailure.signal.throwIfAborted()
-    const files = [...weightsByFileName].flatMap(([name, weights]) => {
-      const trainedModel = toModelWithProvenance(
-        summary.config,
-        weights,
-        summary.privacy,
-        destination.provenance,
-      )
-      return [
-        [name, writeSafetensors(trainedModel)],
-        ...Object.entries(destination.createModelSideFiles?.(name, trainedModel) ?? {}),
-      ]
-    })
-    await resultsFolder?.end(summary, { ...attachments, ...Object.fromEntries(files) })
+    const files = [...weightsByFileName].map(([name, weights]) =>
+      createModelFiles(name, weights, summary),
+    )
+    await resultsFolder?.end(summary, Object.assign({}, attachments, ...files))
     weightsByFileName.clear()
   }
   try {
@@ -546,7 +575,9 @@ export async function recordRun<Result extends RecordedRun>(
           resumedRun?.checkpoint.simulated || earlierSummary?.privacy?.isPublic
         /** A resumed run keeps its id, unless it is made longer. */
         summary.facts.run =
-          (!resumedRun?.isLonger && resumedRun?.checkpoint.run) || summary.facts.run
+          (!resumedRun?.isLonger && resumedRun?.checkpoint.run) ||
+          destination.unsavedRun?.run ||
+          summary.facts.run
         resultsFolder = new ResultsFolder(
           destination,
           resumedRun,
@@ -559,12 +590,16 @@ export async function recordRun<Result extends RecordedRun>(
         resultsFolder?.add(event)
         progress.handleEvent(event)
       },
-      onSave: async (workers) => resultsFolder?.writeCheckpoint(workers, links),
+      onSave: async (workers) =>
+        resultsFolder?.writeCheckpoint(workers, links, createCheckpointModel),
       loadCheckpoint: async () => resultsFolder?.loadCheckpoint() ?? null,
       savesEnd: 'root' in destination,
       onInsight(insight) {
         if (insight.type !== 'models' || !resultsFolder) return
-        if (insight.rank === 0 || !weightsByFileName.has(MODEL_FILE))
+        if (
+          insight.step >= checkpointStep &&
+          (insight.rank === 0 || !weightsByFileName.has(MODEL_FILE))
+        )
           weightsByFileName.set(MODEL_FILE, insight.averaged)
         if (isPersonalized(resultsFolder.summary.facts.config))
           weightsByFileName.set(`model-worker-${insight.rank}.safetensors`, insight.own)

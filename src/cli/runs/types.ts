@@ -22,6 +22,14 @@ export interface InterruptedRun {
   releaseLock?(): void
 }
 
+/** A run that `--resume` names, and that was interrupted before its first checkpoint. */
+export interface UnsavedRun {
+  folder: string
+  /** Its id, if it has a summary. */
+  run?: string
+  releaseLock(): void
+}
+
 export interface RunSettings {
   config: RunConfig
   /** For each setting, where its value comes from, such as the user or a recipe. */

@@ -36,12 +36,12 @@ export function startTrainingThread(
   })
   const endThread = prepareToEnd(thread)
   thread.on('error', onError)
-  thread.on('exit', (code) =>
-    onError(new Error(`a training thread stopped unexpectedly (exit code ${code})`)),
-  )
+  const onExit = (code: number) =>
+    onError(new Error(`a training thread stopped unexpectedly (exit code ${code})`))
+  thread.on('exit', onExit)
   return {
     end() {
-      thread.removeAllListeners('exit')
+      thread.off('exit', onExit)
       void endThread()
     },
     setKeepsProcessAlive: (keepsAlive) => (keepsAlive ? thread.ref() : thread.unref()),
