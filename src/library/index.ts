@@ -17,6 +17,7 @@ export {
   type ReferencePoint,
 } from './charts/line-chart.ts'
 export { chooseScale, createScale, type Scale } from './charts/scale.ts'
+export { checkEvaluationOptions, EvaluationReporter } from './evaluations.ts'
 export {
   buildEventTable,
   buildWorkerTable,
@@ -35,6 +36,7 @@ export {
   TENSORBOARD_EVENT_FILE,
 } from './export/tensorboard.ts'
 export { generatePerfettoTrace } from './export/trace.ts'
+export type { FolderRecorder } from './folder-recorder.ts'
 export {
   buildRepeatCommand,
   CHECKOUT_COMMAND,

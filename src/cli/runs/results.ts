@@ -49,7 +49,7 @@ import {
   type SettingValues,
   toStoredConfig,
 } from '../../engine/index.ts'
-import type { FolderRecorder } from '../../library/api/environment.ts'
+import type { FolderRecorder } from '../../library/index.ts'
 import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
 import { tryLockFolder } from '../system/folder-lock.ts'

@@ -18,7 +18,7 @@ import {
   type MetricEvent,
   type RunConfig,
 } from '../../engine/index.ts'
-import type { EvaluationReporter } from '../../library/api/evaluations.ts'
+import type { EvaluationReporter } from '../../library/index.ts'
 import type { RunRecorder } from './results.ts'
 import {
   collectWorkerStates,

@@ -13,7 +13,6 @@ import {
   type SettingValues,
   usesBackbone,
 } from '../../engine/index.ts'
-import { checkEvaluationOptions, EvaluationReporter } from '../../library/api/evaluations.ts'
 import {
   copySettings,
   planWithSettings,
@@ -21,8 +20,10 @@ import {
   resolveWithNotes,
 } from '../../library/api/settings.ts'
 import {
+  checkEvaluationOptions,
   createArgumentError,
   createRunHandle,
+  EvaluationReporter,
   parseLabUrl,
   raceWithAbort,
 } from '../../library/index.ts'

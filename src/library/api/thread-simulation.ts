@@ -12,10 +12,11 @@ import {
   type WorkerEvent,
 } from '../../cluster/index.ts'
 import type { MetricEvent } from '../../engine/index.ts'
+import { EvaluationReporter } from '../evaluations.ts'
+import type { FolderRecorder } from '../folder-recorder.ts'
 import { raceWithAbort } from '../run.ts'
 import type { EvaluationOptions, EvaluationRow, RunEvent } from '../tabswarm.d.ts'
-import type { Environment, FolderRecorder, StartedWorker } from './environment.ts'
-import { EvaluationReporter } from './evaluations.ts'
+import type { Environment, StartedWorker } from './environment.ts'
 
 const MIN_CHECKPOINT_INTERVAL_MS = 5_000
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
-import { parseRunConfig } from '../../engine/index.ts'
+import { evaluationEvent, stepEvent } from '../cluster/results/events.fixture.ts'
+import { parseRunConfig } from '../engine/index.ts'
 import { EvaluationReporter } from './evaluations.ts'
 
 it('gives one row for each evaluation in order, although tabs lag and one is lost', () => {

@@ -4,7 +4,7 @@
  * `inspect`. So the trainer knows no hook, and computes the same with and without one.
  */
 
-import { computeRunResult, computeUploadPerWorker } from '../../cluster/index.ts'
+import { computeRunResult, computeUploadPerWorker } from '../cluster/index.ts'
 import {
   buildBaseModel,
   computeMean,
@@ -19,9 +19,9 @@ import {
   type RunConfig,
   type WorkerState,
   withGroups,
-} from '../../engine/index.ts'
-import { createArgumentError } from '../argument-error.ts'
-import type { EvaluationOptions, EvaluationRow, WorkerTensors } from '../tabswarm.d.ts'
+} from '../engine/index.ts'
+import { createArgumentError } from './argument-error.ts'
+import type { EvaluationOptions, EvaluationRow, WorkerTensors } from './tabswarm.d.ts'
 
 const ROW_FIELDS = [
   'step',
