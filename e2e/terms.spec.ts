@@ -71,7 +71,7 @@ test('a tick for DP outlasts a reload, and holds when another tab presses Train 
   await expect(bar(second)).toContainText('This tab has declined')
 })
 
-test('three people on plain http cannot mask their tables, so each agrees before anything trains', async ({
+test('three people on plain http cannot mask their tables, so each agrees before anything trains, and their run goes on after Stop', async ({
   browser,
 }) => {
   const server = await startFarServer()
@@ -96,8 +96,20 @@ test('three people on plain http cannot mask their tables, so each agrees before
       ada.getByRole('region', { name: 'Training', exact: true }).getByRole('listitem'),
     ).toHaveCount(3)
     await expect(bar(ada)).toBeEmpty()
+    await tabs[0].slowDown(500)
     await press(ada, 'Train together')
+
+    // Each device keeps its own worker, and goes on from there.
+    await tabs[1].waitForStep(1)
+    await tabs[1].call('stop')
+    await tabs[2].waitForPhase('stopped')
+    const { id } = (await tabs[2].state()).run ?? {}
+    await tabs[0].slowDown(0)
+    await cy.getByRole('button', { name: 'Lab', exact: true }).click()
+    await cy.getByRole('tab', { name: 'Runs' }).click()
+    await cy.getByRole('button', { name: /^Continue “/ }).click()
     await tabs[2].waitForPhase('finished')
+    expect((await tabs[2].state()).run).toMatchObject({ id, message: '' })
   } finally {
     await server.close()
   }

@@ -26,6 +26,7 @@ import { loadRecord } from '../lab/past-runs/stored-runs.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRunDraft, countTabWorkers } from '../lab/run/check-run.ts'
 import { explainTabMismatch } from '../lab/run/run-tabs.ts'
+import { waitUntilStopped } from '../lab/run/stop-run.ts'
 import { useLab } from '../lab/store.ts'
 import { toRunEnd } from '../record/past-runs/stored-run.ts'
 import { shouldScriptSimulate } from './first-visit.ts'
@@ -121,7 +122,10 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
     pause: actions.pause,
     resume: actions.resume,
     stepRound: actions.stepRound,
-    stop: actions.stop,
+    async stop() {
+      actions.stop()
+      await waitUntilStopped()
+    },
     /** Imports results of GPU autotuning, and returns all that this browser has. */
     tunings: async (tunings = {}) =>
       (await import('../lab/threads/tuning-store.ts')).mergeTunings(tunings),

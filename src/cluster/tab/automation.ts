@@ -125,7 +125,8 @@ export interface LabAutomation {
   pause(): void
   resume(): void
   stepRound(): void
-  stop(): void
+  /** Stops at the end of the round, for which it waits up to 10 seconds. */
+  stop(): Promise<void>
   /** Slows this tab's worker down, or loses its messages. */
   misbehave(faults: Faults): void
   /**
