@@ -244,6 +244,7 @@ export {
 export { getDataTraits } from './modalities/data-traits.ts'
 export { describeMissingClasses } from './modalities/images.ts'
 export {
+  computeAssignedClassShare,
   countAssignedExamples,
   findUserData,
   getDataNouns,
@@ -387,6 +388,7 @@ export { settingGroupNames } from './settings/fields/setting.ts'
 export {
   countCalibrationImagesPerWorker,
   countImagesPerWorker,
+  MAX_BATCH_SIZE,
 } from './settings/fields/training.ts'
 export type { SettingOrigin } from './settings/layers.ts'
 export {
@@ -439,6 +441,7 @@ export {
 } from './settings/resolve.ts'
 export {
   countEvaluations,
+  describeNetwork,
   findExchangeGraph,
   findNextEvaluation,
   findRoundEnd,
@@ -523,8 +526,15 @@ export {
 export { hasDpOnOwnData, hidesClassCounts } from './protection/own-data.ts'
 export { findDpSgd } from './protection/privacy.ts'
 export { roundDownCount } from './protection/public-size.ts'
+export { countStepsOfLongestPeriod } from './settings/periods.ts'
 export { MAX_NOISE_MULTIPLIER } from './settings/recipes/tables.ts'
-export { isLengthSetting, lengthSettings, refuseTwoLengths } from './settings/run-length.ts'
+export {
+  countRunSteps,
+  describeBudget,
+  isLengthSetting,
+  lengthSettings,
+  refuseTwoLengths,
+} from './settings/run-length.ts'
 export {
   beginExchange,
   type Communicator,

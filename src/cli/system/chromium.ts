@@ -3,6 +3,7 @@
  * flags are defined in setup/chromium.mjs.
  */
 
+import { tmpdir } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright'
 import { chromiumFlags, findChromium, gpuFlags, mayHaveGpu } from '../../../setup/chromium.mjs'
@@ -139,12 +140,17 @@ async function probeGpu(): Promise<string | null> {
   return new Uint32Array(readBack.getMappedRange())[0] === 42 ? null : 'computes a wrong result'
 }
 
+/** Chromium puts a socket there, whose path of 45 more bytes may have at most 107. */
+const hasLongTemporaryFolder = () =>
+  process.platform === 'linux' && Buffer.byteLength(tmpdir()) > 62
+
 async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise<Browser> {
   // Playwright is slow to load, and most commands do without it.
   const { chromium } = await import('playwright')
   try {
     return await chromium.launch({
       ...options,
+      ...(hasLongTemporaryFolder() && { env: { ...process.env, TMPDIR: '/tmp' } }),
       handleSIGINT: !outlivesSignals,
       handleSIGTERM: !outlivesSignals,
       handleSIGHUP: !outlivesSignals,
@@ -153,8 +159,12 @@ async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise
     const advice = !options.headless
       ? 'check that the display can be reached, or leave out --headed'
       : 'install Chromium or Chrome, or set TABSWARM_CHROMIUM to its executable'
-    throw new ChromiumError(`${options.executablePath} did not start as a browser; ${advice}`, {
-      cause,
-    })
+    const said = [...getErrorMessage(cause).matchAll(/\[err\] (.*(?:FATAL|error).*)/g)][0]?.[1]
+    throw new ChromiumError(
+      `${options.executablePath} did not start as a browser; ${advice}${said ? `. It said: ${said}` : ''}`,
+      {
+        cause,
+      },
+    )
   }
 }

@@ -92,7 +92,8 @@ async function loadShardData(
       counts: partitions.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
       checksum: getPartitionChecksum(partitions[0]),
     },
-    await loadTestSplit(dataset, config, rank),
+    // A validation set replaces all test examples, so that tuning never sees them.
+    config.heldOutImages > 0 ? undefined : await loadTestSplit(dataset, config, rank),
   )
 }
 

@@ -7,8 +7,8 @@ import {
   type BackendChoice,
   computePrivacyBudget,
   type DatasetCopy,
+  describeNetwork,
   type FinishedEvent,
-  findPartnerKind,
   type MetricEvent,
   type PayloadByKind,
   type PrivacyBudget,
@@ -136,16 +136,16 @@ export interface RunSummary {
   /** Only in a run with a target accuracy. */
   target?: TargetResult
   /**
-   * Relative communication cost as defined in section 5 of the GMC paper: the float values to and
-   * from a parameter server, divided by the (N + 1) D T of uncompressed DMSGD, for N workers, D
-   * parameters and T steps. An index-value pair counts as two values, and a broadcast counts once.
-   * Gossip has no server, so all its payload counts, in units of 4 bytes. Null with clients, if
-   * nothing is sent, and unless the run has finished.
+   * Relative communication cost: the payload, divided by that of uncompressed DMSGD on the same
+   * network. With a server, it is that of section 5 of the GMC paper: the float values to and from
+   * it, divided by (N + 1) D T, for N workers, D parameters and T steps. An index-value pair counts
+   * as two values, and a broadcast counts once. Gossip is divided by the same. Null with clients,
+   * if nothing is sent, and unless the run has finished.
    */
   relativeCommunicationCost: number | null
   /**
    * The relative cost if a broadcast counts once for each worker, divided by 2 N D T. The paper's
-   * text also allows this reading. Absent for gossip, if `relativeCommunicationCost` is null, and
+   * text also allows this reading. Absent without a server, if `relativeCommunicationCost` is null, and
    * in older files.
    */
   relativeUnicastCost?: number
@@ -358,9 +358,18 @@ function computeRelativeCosts(
   const [firstEvent] = finishedEvents
   if (!firstEvent || usesClientSampling(config)) return { relativeCommunicationCost: null }
   const denseScalars = firstEvent.parameters * firstEvent.steps
-  if (findPartnerKind(config) === 'neighbors' && payloadBytes > 0)
-    return { relativeCommunicationCost: payloadBytes / 4 / ((workerCount + 1) * denseScalars) }
-  if (firstEvent.serverScalars.down === 0) return { relativeCommunicationCost: null }
+  const network = describeNetwork(config)
+  if (network === null || payloadBytes === 0) return { relativeCommunicationCost: null }
+  if (network !== 'server') {
+    // The vectors that uncompressed DMSGD sends in a step. For gossip, it has a server.
+    const denseVectors = {
+      gossip: workerCount + 1,
+      'all-gather': workerCount * (workerCount - 1),
+      'ring all-reduce': 2 * (workerCount - 1),
+      'masked all-reduce': 2 * (workerCount - 1),
+    }[network]
+    return { relativeCommunicationCost: payloadBytes / 4 / (denseVectors * denseScalars) }
+  }
   const uploadedScalars = sum(finishedEvents.map((event) => event.serverScalars.up))
   const computeCost = (broadcastCopies: number) =>
     (uploadedScalars + broadcastCopies * firstEvent.serverScalars.down) /

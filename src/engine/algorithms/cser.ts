@@ -7,7 +7,13 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({
   beta,
   nesterov: nesterov.default(true),
-  resetInterval: z.int().min(1).max(10_000).default(50).describe('Steps between error resets (H)'),
+  resetInterval: z
+    .int()
+    .min(1)
+    .max(10_000)
+    .meta({ period: 'steps' })
+    .default(50)
+    .describe('Steps between error resets (H)'),
 })
 
 /**

@@ -35,6 +35,7 @@ const hyperparameters = z.object({
     .int()
     .min(1)
     .max(16)
+    .meta({ period: 'steps' })
     .default(1)
     .describe('Steps from one gossip of the models to the next. Trackers are sent in every step'),
 })

@@ -4,6 +4,7 @@
  * network that turns images into embeddings.
  */
 
+import { type InputSettings, resolveInputFormat } from '../data/input-format.ts'
 import { getOwnIndices, type IndicesSettings } from '../data/own-indices.ts'
 import type { ShardSizeSettings } from '../data/partition.ts'
 import { isPretrained } from '../models/dinov2.ts'
@@ -124,16 +125,32 @@ export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: ShardSizeSett
   findUserData({ dataset })?.weighsByShardSize ??
   (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
 
+type ClassSettings = Partial<InputSettings> & {
+  partition?: string
+  classesPerWorker?: number
+  workers?: number
+  clients?: number
+}
+
+/** Returns the share of the classes that any worker has: with few classes for each, not all. */
+export function computeAssignedClassShare(run: ClassSettings): number {
+  const { partition, classesPerWorker = 0, workers = 0, clients } = run
+  if (partition !== 'classes') return 1
+  const classCount = resolveInputFormat(run as InputSettings).classNames.length
+  return Math.min(1, ((clients || workers) * classesPerWorker) / classCount)
+}
+
 /**
  * Counts the training examples that are assigned to workers. Held-out examples of a shared data set
- * belong to no worker.
+ * belong to no worker, and neither do its classes that nobody gets, which count as equally large.
  */
 export function countAssignedExamples(
-  run: IndicesSettings & { dataset?: string; trainImages: number; heldOutImages: number },
+  run: IndicesSettings & ClassSettings & { trainImages: number; heldOutImages: number },
 ): number {
   const heldOutStart = run.trainImages - run.heldOutImages
-  const ownIndices = findUserData(run) ? null : getOwnIndices(run)
-  if (!ownIndices) return heldOutStart
+  if (findUserData(run)) return heldOutStart
+  const ownIndices = getOwnIndices(run)
+  if (!ownIndices) return Math.round(heldOutStart * computeAssignedClassShare(run))
   return ownIndices.end <= heldOutStart
     ? ownIndices.count
     : ownIndices.shards.reduce(

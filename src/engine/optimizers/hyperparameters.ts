@@ -32,6 +32,7 @@ export const localSteps = z
   .int()
   .min(1)
   .max(10_000)
+  .meta({ period: 'steps' })
   .default(4)
   .describe('Gradient steps that each worker takes alone between two rounds of communication')
 

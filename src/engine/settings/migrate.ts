@@ -34,10 +34,12 @@ import {
   type SettingValues,
   toSettingPath,
 } from './paths.ts'
+import { changesBetweenEpochs } from './periods.ts'
 import { isCifar } from './recipes/cifar.ts'
 import { hasModelRecipe } from './recipes/model.ts'
 import { namedRecipes, recipeNames } from './recipes/named.ts'
 import { tryResolveConfig } from './resolve.ts'
+import { countRunSteps, countStepsPerEpoch } from './run-length.ts'
 import type { SettingsFile } from './types.ts'
 
 export const CONFIG_VERSION = 12
@@ -74,9 +76,11 @@ export function migrateSettings(input: unknown, options: MigrationOptions = {}):
   if (version === 11) return { values: migrateVersion11(parseValues(values)), choices, notes: [] }
   const renamed = rename(values, version ?? CONFIG_VERSION)
   const stored = { ...renamed, values: parseValues(renamed.values) }
-  if (isCompleteConfig(values)) return { values: completeAsStored(stored), notes: [] }
+  if (isCompleteConfig(values))
+    return { values: keepFormerLength(completeAsStored(stored)), notes: [] }
+  const completed = { ...findFormerValues(stored), ...stored.values }
   return {
-    values: { ...findFormerValues(stored), ...stored.values },
+    values: version === undefined ? completed : keepFormerLength(completed),
     notes: explainTodaysRecipes(stored),
   }
 }
@@ -108,7 +112,7 @@ export function migrateSweepSettings(choices: SettingValues, version?: number): 
 export function readPastConfig(input: unknown): RunConfig {
   const { version = CONFIG_VERSION, values: storedValues } = splitOffVersion(input, false)
   const stored = version <= 10 ? rename(storedValues, version) : undefined
-  let values = stored ? completeAsStored(stored) : storedValues
+  let values = stored ? keepFormerLength(completeAsStored(stored)) : storedValues
   if (version === 11) values = migrateVersion11(values)
   // The first releases allowed any positive alpha. Such a value bypasses the schema's minimum.
   const { alpha } = values
@@ -190,7 +194,28 @@ const unquoteNumber = (value: unknown) =>
 /** Version 11 has today's names, and its runs store what their user chose. */
 function migrateVersion11(values: SettingValues): SettingValues {
   const { parent } = values
-  return { ...values, ...(typeof parent === 'string' && { parent: migrateProvenance(parent) }) }
+  return keepFormerLength({
+    ...values,
+    ...(typeof parent === 'string' && { parent: migrateProvenance(parent) }),
+  })
+}
+
+/**
+ * Up to version 11, a budget did not choose the aggregation, and an epoch included the classes that
+ * no worker has.
+ */
+function keepFormerLength(values: SettingValues): SettingValues {
+  if (!values.megabytes && values.partition !== 'classes') return values
+  const { config: run, origins } = tryResolveConfig(values, LENIENT)
+  if (run.megabytes > 0) {
+    if (origins.aggregation !== 'implied') return values
+    const { aggregation } = tryResolveConfig({ ...values, megabytes: 0 }, LENIENT).config
+    return { ...values, aggregation }
+  }
+  const steps = countRunSteps({ ...run, partition: 'iid' })
+  if (steps === run.steps) return values
+  const { epochs, ...others } = values
+  return { ...others, steps, ...(isCompleteConfig(values) && { epochs: 0 }) }
 }
 
 /** Settings of up to version 10, under today's names. */
@@ -300,7 +325,10 @@ function differsFromTrainer10(run: RunConfig): boolean {
     run.algorithm.id === 'fednova' ||
     run.compressUpdates ||
     run.calibrationImages > 0
-  return averagesScalars && getAttackFactor(run, run.workers - 1) !== 1
+  // These schedules changed only between epochs, however few the run had.
+  const hadCoarseSchedule =
+    ['cosine', 'step'].includes(run.schedule) && !changesBetweenEpochs(run, countStepsPerEpoch(run))
+  return hadCoarseSchedule || (averagesScalars && getAttackFactor(run, run.workers - 1) !== 1)
 }
 
 /** Up to trainer 9, these parts computed in float64, or in another order. */

@@ -109,7 +109,6 @@ it.each([
   [{ algorithm: 'fedavg', optimizer: 'muon', biasRate: 64 }, 'biasRate 64'],
   [{ algorithm: 'gmc', float16: true }, 'float16 true'],
   [{ algorithm: 'fedavg', topology: 'ring' }, 'topology ring'],
-  [{ schedule: 'cosine', epochs: 1 }, 'schedule cosine'],
 ])('%j is accepted with a note, even as flags', (chosen, beginning) => {
   expect(notesOf(chosen, { frontEnd: 'flags' })).toEqual([expect.stringMatching(`^${beginning}`)])
 })

@@ -7,6 +7,7 @@
 import { withCompression } from '../algorithms/compressed/updates.ts'
 import { withGossipMomentum } from '../algorithms/gossip-momentum.ts'
 import { findAlgorithm, findPartnerKind, stepsPerRound } from '../algorithms/index.ts'
+import { listTransfers } from '../algorithms/transfers.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { Topology } from '../topology/graphs.ts'
@@ -157,6 +158,24 @@ export function findExchangeGraph({
     !usesCompressor({ algorithm, compressUpdates }) ||
     (compressor.id === 'identity' && valueBits === 32)
   return aggregation === 'ring' && isDense ? 'ring' : 'complete'
+}
+
+/** Whether a run computes global averages, which a typed rule may do beside its gossip. */
+export const hasGlobalAverages = ({ algorithm }: RoundSettings): boolean =>
+  findPartnerKind({ algorithm }) === 'everybody' ||
+  ('rule' in algorithm &&
+    listTransfers(findAlgorithm(algorithm) as AlgorithmDefinition, algorithm).some(
+      ({ method }) => method === 'average',
+    ))
+
+/** Names the network on which a run's bytes and its RCC are counted; null if it sends nothing. */
+export function describeNetwork(config: RunConfig) {
+  const graph = findExchangeGraph(config)
+  if (graph === null || (config.workers === 1 && config.clients === 0)) return null
+  if (findPartnerKind(config) === 'neighbors') return 'gossip'
+  if (hasSecureAggregation(config)) return 'masked all-reduce'
+  if (graph === 'star' || config.clients > 0) return 'server'
+  return graph === 'ring' ? 'ring all-reduce' : 'all-gather'
 }
 
 export const getAlgorithmWithCompression = (config: RunConfig): AlgorithmDefinition =>

@@ -6,6 +6,9 @@ import { ConfigError } from './errors.ts'
 import { countRoundsPerEpoch, usesClientSampling } from './fields/clients.ts'
 import type { RunConfig } from './fields/index.ts'
 import { countImagesPerWorker, MAX_STEPS } from './fields/training.ts'
+import { isCompleteConfig } from './paths.ts'
+import { describeNetwork } from './rounds.ts'
+import type { ResolveContext } from './types.ts'
 import { createUploadPredictor } from './upload.ts'
 
 /** The settings that each say how long a run is. A later one that is not 0 replaces earlier ones. */
@@ -13,20 +16,27 @@ export const lengthSettings = ['steps', 'epochs', 'megabytes'] as const
 export const isLengthSetting = (path: string): boolean =>
   lengthSettings.some((name) => name === path)
 
+/** Whether the settings are a configuration that the lab has written, with its own length. */
+export const isAsStored = ({ choices, fileValues }: ResolveContext): boolean =>
+  fileValues ? !Object.keys(choices).some(isLengthSetting) : isCompleteConfig(choices)
+
 /**
  * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the
- * whole batches in a worker's shard, and all shards have the same size. With clients, each step is
+ * whole batches in a shard of the mean size. With clients, each step is
  * a round.
  */
 export function countRunSteps(run: RunConfig): number {
-  const { epochs, steps, rounds, batchSize, megabytes } = run
+  const { epochs, steps, rounds, megabytes } = run
   if (usesClientSampling(run) && rounds > 0) return rounds
   if (megabytes > 0) return countStepsInBudget(run) || steps
   if (epochs === 0) return steps
-  if (usesClientSampling(run)) return Math.max(1, Math.round(epochs * countRoundsPerEpoch(run)))
-  const batchesPerEpoch = Math.floor(countImagesPerWorker(run) / batchSize)
-  return Math.max(1, Math.round(epochs * batchesPerEpoch))
+  return Math.max(1, Math.round(epochs * countStepsPerEpoch(run)))
 }
+
+export const countStepsPerEpoch = (run: RunConfig): number =>
+  usesClientSampling(run)
+    ? countRoundsPerEpoch(run)
+    : Math.floor(countImagesPerWorker(run) / run.batchSize)
 
 /**
  * Returns the steps of as many whole rounds as fit into the budget, which may be none, or more than
@@ -45,6 +55,9 @@ export function countStepsInBudget(run: RunConfig): number | null {
   }
   return fitting * roundLength
 }
+
+export const describeBudget = (run: RunConfig): string =>
+  `${run.megabytes} MB buy ${run.steps} steps with ${describeNetwork(run)}`
 
 /** @throws ConfigError if the user has given the length in two units */
 export function refuseTwoLengths(

@@ -20,7 +20,6 @@ import { buildGraph } from '../topology/graphs.ts'
 import { resolveTopology } from '../topology/own-graph.ts'
 import type { RunConfig } from './fields/index.ts'
 import { buildBaseModel } from './fields/model.ts'
-import { findExchangeGraph } from './rounds.ts'
 
 /** The headers of a frame and of its first chunk, and of each array in it (p2p/wire). */
 const FRAME_BYTES = 48
@@ -124,8 +123,10 @@ function countAverageBytes(run: RunConfig, arrays: readonly SentArray[]): number
   if (hasSecureAggregation(run))
     return (1 + Number(workers > 8) + Number(workers > 64)) * countSlices(8) + countSlices(4)
   const frameBytes = countFrameBytes(arrays.map(countArrayBytes))
-  const graph = findExchangeGraph(run)
-  if (run.aggregation === 'ring' && graph === 'ring')
+  const isDense = arrays.every(
+    ({ compressor, bits }) => !compressor || (compressor.id === 'identity' && bits === 32),
+  )
+  if (run.aggregation === 'ring' && isDense)
     return 2 * countSlices(countArrayBytes(arrays[0]) / sizes[0])
   if (run.aggregation !== 'server') return others * frameBytes
   const answerBytes = arrays.map(({ shape, compressor }) =>

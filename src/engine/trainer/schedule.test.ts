@@ -36,6 +36,16 @@ describe('computeLearningRate', () => {
     ])
   })
 
+  it('changes with every step in a run with too few epochs', () => {
+    expect(at({ schedule: 'cosine', steps: 100 }, 50)).toBeCloseTo(0.05, 12)
+    expect(at({ schedule: 'cosine', steps: 110 }, 55)).toBeCloseTo(0.05, 12)
+    expect([149, 150, 225].map((step) => at({ schedule: 'step', steps: 300 }, step))).toEqual([
+      0.1,
+      0.1 * 0.1,
+      0.1 * 0.01,
+    ])
+  })
+
   it('decays linearly with every step', () => {
     expect([0, 1, 400, 799].map((step) => at({ schedule: 'linear' }, step))).toEqual(
       [0.1, 0.099875, 0.05, 0.000125].map((rate) => expect.closeTo(rate, 12)),

@@ -1,5 +1,6 @@
 import cos from '@stdlib/math-base-special-cos'
 import type { RunConfig } from '../settings/fields/index.ts'
+import { changesBetweenEpochs } from '../settings/periods.ts'
 
 const TRIANGLE_PEAK_PROGRESS = 0.23
 
@@ -8,7 +9,7 @@ const TRIANGLE_PEAK_PROGRESS = 0.23
  *
  * - `cosine`: eta/2 (1 + cos(m pi / M)) in epoch m of M, as in the papers.
  * - `step`: falls tenfold after half of the epochs, and again after three quarters.
- * - `triangle` and `linear` change with every step.
+ * - `triangle` and `linear` change with every step, and so do the others in a short run.
  */
 export function computeLearningRate(
   config: Pick<RunConfig, 'learningRate' | 'schedule' | 'warmupEpochs' | 'warmupSteps' | 'steps'>,
@@ -16,10 +17,9 @@ export function computeLearningRate(
   batchesPerEpoch: number,
 ): number {
   const epochCount = Math.ceil(config.steps / batchesPerEpoch)
-  const changesEveryStep = config.schedule === 'triangle' || config.schedule === 'linear'
-  const progress = changesEveryStep
-    ? step / config.steps
-    : Math.floor(step / batchesPerEpoch) / epochCount
+  const progress = changesBetweenEpochs(config, batchesPerEpoch)
+    ? Math.floor(step / batchesPerEpoch) / epochCount
+    : step / config.steps
   const warmupFactor = Math.min(
     1,
     (step + 1) / Math.max(config.warmupSteps, config.warmupEpochs * batchesPerEpoch),

@@ -12,7 +12,7 @@ import { hasUnevenShards } from '../../modalities/index.ts'
 import { isTimeVarying, twoWayTopologies } from '../../topology/graphs.ts'
 import { findOwnGraph } from '../../topology/own-graph.ts'
 import { usesClientSampling } from '../fields/clients.ts'
-import { findExchangeGraph, usesCompressor } from '../rounds.ts'
+import { findExchangeGraph, hasGlobalAverages, usesCompressor } from '../rounds.ts'
 import {
   algorithmLacks,
   type CheckedRun,
@@ -122,7 +122,9 @@ export const communicationConstraints: Constraint[] = [
 
   dropLenientlyIf(
     'aggregation',
-    algorithmLacks(({ partners }) => partners === 'everybody', 'computes no global averages'),
+    (run) =>
+      !hasGlobalAverages(run) &&
+      `${run.formatWithValue('algorithm.id')} computes no global averages`,
   ),
   refuseIf(
     'aggregation',

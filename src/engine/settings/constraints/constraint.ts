@@ -32,6 +32,8 @@ export interface CheckedRun extends RunConfig {
   /** The kind of data, such as images or text. Its `whyNot` says why a feature does not apply to it. */
   modality: Modality
   isSimulated?: boolean
+  /** Whether it repeats a configuration that the lab has written, with the same length. */
+  isAsStored: boolean
   /** Whether the run is given the file of a trained model to begin from. */
   hasParent?: boolean
   /** Returns a setting's name as the front end spells it: `--algorithm`. */

@@ -10,7 +10,12 @@ import { quoteValue } from '../../base/errors.ts'
 import { parseTableLayout } from '../../data/layout.ts'
 import { getOwnIndices } from '../../data/own-indices.ts'
 import { hasUnequalGroups, partitionNames } from '../../data/partition.ts'
-import { countAssignedExamples, findUserData, WHY_NO_CLIENTS } from '../../modalities/index.ts'
+import {
+  computeAssignedClassShare,
+  countAssignedExamples,
+  findUserData,
+  WHY_NO_CLIENTS,
+} from '../../modalities/index.ts'
 import type { UserSetting } from '../../modalities/modality.ts'
 import { canHoldCanary } from '../../modalities/text-runs.ts'
 import { findDifferentialPrivacy } from '../../protection/privacy.ts'
@@ -218,6 +223,13 @@ export const dataConstraints: Constraint[] = [
     'classesPerWorker',
     (run) => run.partition !== 'classes' && `it is for ${run.formatName('partition')} classes`,
   ),
+  warnIf('partition', (run) => {
+    const percent = Math.round(100 * computeAssignedClassShare(run))
+    return (
+      percent < 100 &&
+      `the shards have ${percent} % of the classes. The others are never learned, and an epoch is that share of the examples`
+    )
+  }),
   noteNoEffectIf(
     'sizeAlpha',
     (run) =>

@@ -1,14 +1,21 @@
-/* The constraints on a run's length, and on the target accuracy that may end it. */
+/* The constraints on a run's length, on the periods in it, and on the accuracy that may end it. */
 
 import { stepsPerRound } from '../../algorithms/index.ts'
 import { hasDpOnOwnData } from '../../protection/own-data.ts'
 import { isTimeVarying } from '../../topology/graphs.ts'
-import { usesClientSampling } from '../fields/clients.ts'
+import { getProgressUnit, usesClientSampling } from '../fields/clients.ts'
 import { MAX_STEPS } from '../fields/training.ts'
+import { getRulePeriod, listOverlongPeriods, periodPaths } from '../periods.ts'
 import { usesCompressor } from '../rounds.ts'
 import { countRunSteps, countStepsInBudget } from '../run-length.ts'
 import { createUploadPredictor } from '../upload.ts'
-import { type CheckedRun, type Constraint, noteNoEffectIf, refuseIf } from './constraint.ts'
+import { type CheckedRun, type Constraint, noteNoEffectIf, refuseIf, warnIf } from './constraint.ts'
+
+/** The share of a run that may follow its last exchange without a warning. */
+const MAX_LEFTOVER_SHARE = 0.1
+
+const describeLength = (run: CheckedRun) =>
+  `the run’s ${countRunSteps(run)} ${getProgressUnit(run)}s`
 
 export const lengthConstraints: Constraint[] = [
   noteNoEffectIf(
@@ -33,6 +40,35 @@ export const lengthConstraints: Constraint[] = [
       run.megabytes === 0 &&
       countRunSteps(run) > MAX_STEPS &&
       `these are ${countRunSteps(run)} steps, and at most ${MAX_STEPS} are allowed`,
+  ),
+  ...(periodPaths as `algorithm.${string}`[]).map((path) =>
+    refuseIf(path, (run) => {
+      const period = !run.isAsStored && listOverlongPeriods(run).find((one) => one.path === path)
+      return period && `allowed: at most ${period.maxValue}, which is ${describeLength(run)}`
+    }),
+  ),
+  refuseIf(
+    'algorithm.rule',
+    (run) =>
+      !run.isAsStored &&
+      getRulePeriod(run) > countRunSteps(run) &&
+      `its “every ${getRulePeriod(run)} steps” would never come; allowed: at most ${describeLength(run)}`,
+  ),
+  warnIf(['algorithm.localSteps', 'algorithm.rule'], (run) => {
+    const steps = countRunSteps(run)
+    const leftoverSteps = steps % stepsPerRound(run)
+    return (
+      !usesClientSampling(run) &&
+      leftoverSteps > MAX_LEFTOVER_SHARE * steps &&
+      leftoverSteps < steps &&
+      `no exchange follows the last ${leftoverSteps} of the run’s ${steps} steps`
+    )
+  }),
+  warnIf(
+    'evaluateEvery',
+    (run) =>
+      run.evaluateEvery > countRunSteps(run) &&
+      `that is more than ${describeLength(run)}, so it is evaluated only at its end`,
   ),
   refuseIf(
     'targetAccuracy',

@@ -16,7 +16,7 @@ import {
 } from '../../protection/privacy.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { usesCompressor } from '../rounds.ts'
+import { hasGlobalAverages, usesCompressor } from '../rounds.ts'
 import {
   type CheckedRun,
   type Constraint,
@@ -135,7 +135,7 @@ export const protectionConstraints: Constraint[] = [
   }),
   refuseWithAttackOrRobustAggregation(
     'aggregation',
-    (run) => run.algorithmDefinition.partners === 'everybody' && run.aggregation === 'ring',
+    (run) => hasGlobalAverages(run) && run.aggregation === 'ring',
     'all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
   ),
   refuseWithSecureAggregation(

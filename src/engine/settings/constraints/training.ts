@@ -24,7 +24,6 @@ import {
   canStartFromCifarWeights,
   getModelBuildOptions,
 } from '../fields/model.ts'
-import { countRunSteps } from '../run-length.ts'
 import {
   algorithmLacks,
   type Constraint,
@@ -200,15 +199,6 @@ export const trainingConstraints: Constraint[] = [
       optimizers[getEffectiveOptimizer(run).id].isAdaptive &&
       `${getEffectiveOptimizer(run).id} gives every weight a learning rate of its own`,
   ),
-  warnIf('schedule', (run) => {
-    const isConstant =
-      ['cosine', 'step'].includes(run.schedule) &&
-      countRunSteps(run) <= countRunSteps({ ...run, epochs: 1, rounds: 0, megabytes: 0 })
-    return (
-      isConstant &&
-      'it changes between epochs, so the learning rate of this single one stays constant; linear and triangle change with every step'
-    )
-  }),
 
   dropIf(
     ['freezeBatchNorm', 'calibrationImages', 'calibrateEvaluations'],

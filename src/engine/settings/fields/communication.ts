@@ -34,7 +34,7 @@ export const communicationSettings = {
   ...compressionSettings,
   aggregation: {
     schema: z.enum(aggregationNames).default('all-gather'),
-    help: 'How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only)',
+    help: 'How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only). A budget of megabytes takes the one that buys the most steps',
     label: 'Global averages',
     isFreeInLeaderboard: true,
   },

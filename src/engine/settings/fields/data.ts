@@ -112,11 +112,13 @@ export const dataSettings = {
     schema: z.enum(partitionNames).default('dirichlet'),
     help: 'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; by owner, so that all examples of one person stay together; or by your own indices. As a flag, also a JSON file with these',
     synonyms: 'split shards non-iid',
+    skewsShards: true,
   },
   indices: {
     schema: createFileContentSchema(parseOwnIndices),
     help: 'The shards of the partition own-indices, as JSON: for each worker or client a list of indices into the training set, in its original order. Settings keep them in a shorter form',
     isBasic: true,
+    skewsShards: true,
   },
   alpha: {
     schema: z.number().min(MIN_ALPHA).max(1e6).default(0.5),
@@ -124,23 +126,27 @@ export const dataSettings = {
     isBasic: true,
     label: 'Dirichlet α',
     synonyms: 'skew non-iid heterogeneity',
+    skewsShards: true,
   },
   classesPerWorker: {
     schema: z.int().min(1).max(100).default(2),
     help: 'Number of classes that each worker has, if each has a fixed number. Classes that nobody gets are never learned',
     isBasic: true,
     label: 'Classes for each worker',
+    skewsShards: true,
   },
   sizeAlpha: {
     schema: z.number().min(0).max(1e6).default(0),
     help: 'Quantity skew, as the Dirichlet parameter of the number of examples: with 1, some workers have ten times as many as others; 0: all have the same number',
     label: 'α of shard sizes',
+    skewsShards: true,
   },
   dirichletGroups: {
     schema: z.enum(dirichletGroupNames).default('balanced'),
     help: 'A Dirichlet partition is drawn in groups of at most ten workers. balanced: the groups are about equally large. tens: all but the last have ten, as published, so that the last of 11 workers gets an IID shard',
     label: 'Dirichlet groups',
     offValue: 'balanced',
+    skewsShards: true,
   },
   testSplit: {
     schema: z.enum(testSplitNames).default('auto'),
@@ -153,6 +159,7 @@ export const dataSettings = {
     schema: z.enum(shiftNames).default('none'),
     help: 'Feature skew: how the images of each worker look different from those of the others, although their classes are the same',
     label: 'Feature skew',
+    skewsShards: true,
   },
   canary: {
     schema: z

@@ -32,6 +32,8 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
    * value or the default, so a new setting opens no loophole.
    */
   isFreeInLeaderboard?: true
+  /** Whether it makes the workers' shards differ, so that an IID control must not have it. */
+  skewsShards?: true
   /**
    * The value that turns the setting off, unless that is a default of 0, false or none. This value
    * never gets a note that it has no effect.

@@ -9,6 +9,7 @@ import { batchSizesSchema } from '../batch-sizes.ts'
 import type { Setting } from './setting.ts'
 
 export const MAX_STEPS = 1_000_000
+export const MAX_BATCH_SIZE = 1_024
 const evaluateAveragedNames = ['sparing', 'always'] as const
 
 /**
@@ -64,7 +65,7 @@ export const trainingSettings = {
     label: 'Stop at the target',
   },
   batchSize: {
-    schema: z.int().min(1).max(1_024).default(32),
+    schema: z.int().min(1).max(MAX_BATCH_SIZE).default(32),
     help: 'Examples in each mini-batch',
     synonyms: 'bs minibatch',
     isFreeInLeaderboard: true,
@@ -98,20 +99,20 @@ export const trainingSettings = {
   },
   schedule: {
     schema: z.enum(['constant', 'cosine', 'step', 'triangle', 'linear']).default('constant'),
-    help: 'Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its learning rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step',
+    help: 'Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, or with every step in a run of fewer than 2 (cosine) or 4 (step). triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step',
     label: 'Learning-rate schedule',
     synonyms: 'lr scheduler learning rate decay annealing',
     isFreeInLeaderboard: true,
   },
   warmupEpochs: {
-    schema: z.number().min(0).max(1_000).default(0),
+    schema: z.number().min(0).max(1_000).meta({ period: 'epochs' }).default(0),
     help: 'Epochs at the start over which the learning rate rises linearly',
     label: 'Warm-up',
     unit: 'epochs',
     isFreeInLeaderboard: true,
   },
   warmupSteps: {
-    schema: z.int().min(0).max(MAX_STEPS).default(0),
+    schema: z.int().min(0).max(MAX_STEPS).meta({ period: 'steps' }).default(0),
     help: 'Steps at the start over which the learning rate rises linearly; if warmupEpochs is set too, the longer one counts',
     label: 'Warm-up in steps',
     unit: 'steps',

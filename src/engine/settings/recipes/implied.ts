@@ -1,10 +1,12 @@
 /* Recipe stages (stage.ts) for settings that follow from other settings. */
 
 import { findAlgorithm } from '../../algorithms/index.ts'
-import { settingNameByPath } from '../fields/index.ts'
+import { hasSecureAggregation } from '../../protection/privacy.ts'
+import { type RunConfig, settingNameByPath } from '../fields/index.ts'
 import type { SettingsLayer } from '../layers.ts'
 import { filterValues } from '../paths.ts'
-import { countRunSteps } from '../run-length.ts'
+import { hasGlobalAverages } from '../rounds.ts'
+import { countRunSteps, countStepsInBudget } from '../run-length.ts'
 import type { StageInput, StageLayers } from './stage.ts'
 
 /**
@@ -45,6 +47,24 @@ export function suggestSplitLocalTests({ run, choices }: StageInput): StageLayer
     !('ownModelTests' in choices) && (run.ownModelTests > 0 || run.quickEvaluations)
   if (!isLimitedByRecipe) return []
   return [{ origin: 'dataset', values: { splitLocalTests: true } }]
+}
+
+/**
+ * Gives a run with a budget the aggregation that buys the most steps. All compute the exact mean,
+ * and all-gather would cost N / 2 times the bytes of the others.
+ */
+export function suggestCheapestAggregation({ run, choices, fileValues }: StageInput): StageLayers {
+  const isNamed = 'aggregation' in choices || (fileValues && run.aggregation !== 'all-gather')
+  if (!choices.megabytes || isNamed || !hasGlobalAverages(run)) return []
+  const candidates: RunConfig['aggregation'][] = [run.aggregation, 'server']
+  // A ring passes on partial sums, which neither masks nor a defense can work with.
+  const isProtected = hasSecureAggregation(run) || run.robustAggregation !== 'none'
+  if (!isProtected && run.attack === 'none') candidates.push('ring')
+  const steps = candidates.map((aggregation) => countStepsInBudget({ ...run, aggregation }) ?? 0)
+  const aggregation = run.compressDownlink
+    ? 'server'
+    : candidates[steps.indexOf(Math.max(...steps))]
+  return [aggregation !== run.aggregation && { origin: 'implied', values: { aggregation } }]
 }
 
 /** The points of the curve of a run whose length follows from a budget. */

@@ -7,14 +7,24 @@ import { type MergedSettings, mergeLayers, type SettingsLayer } from '../layers.
 import type { ResolveContext } from '../types.ts'
 import { suggestCifarTestSet, suggestCifarTrainingSet } from './cifar.ts'
 import { suggestForData, suggestImageFormat, suggestNoFlips, suggestTextOptimizer } from './data.ts'
-import { deriveFromChoices, suggestEvaluationsForCost, suggestSplitLocalTests } from './implied.ts'
+import {
+  deriveFromChoices,
+  suggestCheapestAggregation,
+  suggestEvaluationsForCost,
+  suggestSplitLocalTests,
+} from './implied.ts'
 import { suggestForModel } from './model.ts'
 import {
   suggestRecipeChoices,
   suggestRecipeEvaluations,
   suggestRecipeTuning,
 } from './named-stages.ts'
-import { deriveTrainImagesFromIndices, deriveWorkersFromFiles } from './own-files.ts'
+import {
+  deriveTrainImagesFromClasses,
+  deriveTrainImagesFromIndices,
+  deriveWorkersFromFiles,
+} from './own-files.ts'
+import { shortenPeriods } from './periods.ts'
 import type { RecipeStage } from './stage.ts'
 import { suggestBatchSizesBySpeed, suggestForWorkerCount } from './workers.ts'
 
@@ -37,6 +47,9 @@ const stages: readonly RecipeStage[] = [
   suggestForWorkerCount,
   suggestBatchSizesBySpeed,
   deriveTrainImagesFromIndices,
+  deriveTrainImagesFromClasses,
+  suggestCheapestAggregation,
+  shortenPeriods,
   suggestRecipeEvaluations,
   suggestEvaluationsForCost,
   suggestCifarTestSet,

@@ -6,6 +6,7 @@
 
 import { getOwnIndices } from '../../data/own-indices.ts'
 import { getDataTraits } from '../../modalities/data-traits.ts'
+import { computeAssignedClassShare } from '../../modalities/index.ts'
 import { findOwnGraph } from '../../topology/own-graph.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
@@ -35,4 +36,23 @@ export function deriveTrainImagesFromIndices({ run, choices, data }: StageInput)
   }
   if (!getDataTraits(run).hasPartition || indices.end <= run.trainImages) return []
   return [{ origin: 'implied', values: { trainImages: indices.end } }]
+}
+
+/** An epoch of the user's data leaves out the classes that no worker gets. */
+export function deriveTrainImagesFromClasses({
+  run,
+  choices,
+  data,
+  fileValues,
+}: StageInput): StageLayers {
+  const share = computeAssignedClassShare(run)
+  if (!data || data.ownerCount > 0 || share === 1 || fileValues || 'trainImages' in choices)
+    return []
+  const trainImages = countEpochExamples(
+    Math.round(share * run.trainImages),
+    run.workers,
+    run.batchSize,
+    true,
+  )
+  return [{ origin: 'implied', values: { trainImages } }]
 }

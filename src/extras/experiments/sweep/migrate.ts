@@ -4,7 +4,14 @@
  * keys of runs, and commands/sweep/migrate-folder.ts for the folder of a started sweep.
  */
 
-import { findRenamedValue, renamedSettings, toSettingPath } from '../../../engine/index.ts'
+import {
+  findRenamedValue,
+  type RunConfig,
+  renamedSettings,
+  toSettingPath,
+} from '../../../engine/index.ts'
+import { type Draft, toDraft } from '../../../library/index.ts'
+import type { ControlId } from './controls.ts'
 import { withFixedGrids } from './growing-grid.ts'
 import type { SweepPlan } from './plan-types.ts'
 import type { SweepFile } from './sweep-file.ts'
@@ -35,6 +42,24 @@ export const hasTableLayout1 = ({ version }: SweepFile): boolean =>
 export function keepFormerTuning(plan: SweepPlan, { version, trialLength }: SweepFile): SweepPlan {
   const hadFixedGrids = version !== undefined && version <= 6 && trialLength === undefined
   return hadFixedGrids ? withFixedGrids(plan) : plan
+}
+
+/** Up to version 11, each row had its own test set, and personalization did not change the score. */
+export const isOfVersion11 = ({ version }: SweepFile): boolean =>
+  version !== undefined && version <= 11
+
+/**
+ * Up to version 11, a control kept the partition's settings. Where they did no harm, it still does,
+ * so that its finished runs keep their keys.
+ */
+export function keepFormerShards(id: ControlId, draft: Draft, row: RunConfig): Draft {
+  const { partition, alpha, classesPerWorker, sizeAlpha } = row
+  const hadAllExamples = id === 'centralized' && /^(iid|dirichlet)/.test(partition)
+  return {
+    ...draft,
+    ...toDraft({ alpha, ...(draft.partition !== 'classes' && { classesPerWorker }) }),
+    ...(hadAllExamples && toDraft({ partition, sizeAlpha })),
+  }
 }
 
 /** Gives some settings, such as those that name a row, their standard names and values. */

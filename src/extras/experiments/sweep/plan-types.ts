@@ -32,10 +32,10 @@ export interface TuningCandidate {
   /** a run for each seed */
   runs: PlannedRun[]
   /**
-   * Set for workers that never communicate. The trial is then scored by the mean over their local
-   * models, because the accuracy of the averaged model says little.
+   * Set where the accuracy of the averaged model says little. Workers that never communicate are
+   * scored by the `mean` over their local models, and personalized ones on their own distributions.
    */
-  score?: 'mean'
+  score?: 'mean' | 'personalized'
   /**
    * Present if the candidate has the lowest or highest of the tuned learning rates. Plans the same
    * candidate with the next learning rate beyond that edge of the grid.

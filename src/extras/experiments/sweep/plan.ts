@@ -8,21 +8,26 @@
 import {
   ConfigError,
   type ConfigIssue,
+  countRunSteps,
+  countStepsOfLongestPeriod,
   filterValues,
   findAlgorithm,
   findPartnerKind,
   isImported,
   isLengthSetting,
+  isPersonalized,
   isPrivacySwitch,
   isSettingKept,
   lengthSettings,
   listNoteTexts,
+  MAX_BATCH_SIZE,
   migrateSweepSettings,
   type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
   refuseTwoLengths,
   resolveConfig,
+  toSettingName,
 } from '../../../engine/index.ts'
 import {
   type Draft,
@@ -32,13 +37,14 @@ import {
   removeDraftFields,
   toDraft,
 } from '../../../library/index.ts'
-import { controlDrafts } from './controls.ts'
+import { type ControlId, countGlobalBatch, deriveControl, getRole } from './controls.ts'
 import { extendGrid } from './growing-grid.ts'
-import { keepFormerTuning } from './migrate.ts'
+import { isOfVersion11, keepFormerShards, keepFormerTuning } from './migrate.ts'
 import type { PlannedRow, PlannedRun, Settings, SweepPlan, TuningCandidate } from './plan-types.ts'
 import { applyRuleNumbers, listRuleSettings } from './rule-numbers.ts'
 import { computeRunKey } from './run-key.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
+import { chooseCommonTestSets, describeUnequalTestSets } from './test-sets.ts'
 
 const MAX_RUNS = 20_000
 const MAX_ISSUES = 10
@@ -50,7 +56,7 @@ const HELD_OUT_SHARE = 0.1
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
 export function planSweep(file: SweepFile, maxRuns = MAX_RUNS): SweepPlan {
-  const { name, base, axes, tune } = file
+  const { name, axes, tune } = file
   const isSeedAxis = ({ options }: Axis) =>
     options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeedAxis).flatMap(({ options }) => options)
@@ -66,7 +72,20 @@ export function planSweep(file: SweepFile, maxRuns = MAX_RUNS): SweepPlan {
       { field: name, message: `these are ${runCount} runs; at most ${maxRuns} are allowed` },
     ])
 
-  const planner = new Planner(file, seeds)
+  const planRows = (testSets?: ReadonlyMap<string, Draft>) =>
+    planAllRows(file, new Planner(file, seeds, testSets), otherAxes)
+  const firstPlan = planRows()
+  const testSets = chooseCommonTestSets(isOfVersion11(file) ? [] : listResultConfigs(firstPlan))
+  const plan = testSets.size > 0 ? planRows(testSets) : firstPlan
+  const notes = [...plan.notes, ...describeUnequalTestSets(listResultConfigs(plan))]
+  return keepFormerTuning({ ...plan, notes }, file)
+}
+
+const listResultConfigs = ({ rows }: SweepPlan): RunConfig[] =>
+  rows.flatMap(({ candidates }) => candidates.map(({ runs }) => runs[0].config))
+
+function planAllRows(file: SweepFile, planner: Planner, otherAxes: readonly Axis[]) {
+  const { name, base, axes, tune } = file
   const rows = new Map<string, PlannedRow>()
   const runKeys = new Set<string>()
   for (const combination of [...listCombinations(otherAxes), ...planner.planControls(otherAxes)]) {
@@ -90,7 +109,7 @@ export function planSweep(file: SweepFile, maxRuns = MAX_RUNS): SweepPlan {
   }
   planner.issues.throwIfAny()
   refuseUnusedSettings([...axes, ...tune], base, planner.usedPaths)
-  return keepFormerTuning({ name, rows: [...rows.values()], notes: [...planner.notes] }, file)
+  return { name, rows: [...rows.values()], notes: [...planner.notes] }
 }
 
 /** Turns combinations of entries into runs, and collects the errors and notes of all of them. */
@@ -102,9 +121,11 @@ class Planner {
   private readonly options: ResolveOptions
   private readonly denseBaselineSettings: Draft
 
+  /** @param testSets by data set, the test set of all runs that name none */
   constructor(
     private readonly file: SweepFile,
     private readonly seeds: readonly SweepEntry[],
+    private readonly testSets?: ReadonlyMap<string, Draft>,
   ) {
     const { base, axes, data, imported } = file
     const detectedValues = imported
@@ -124,28 +145,40 @@ class Planner {
   }
 
   /**
-   * Combines entries to a run; null if its configuration is invalid.
-   * @param overrides settings that the planner adds, such as the length of a trial
+   * Combines entries to a run; null if its configuration is invalid. The settings are first
+   * resolved as the file has them, so that its errors and notes say nothing of what the planner
+   * then changes.
+   * @param tuning settings that the planner adds for `tune`, such as the length of a trial
    */
-  planRun(entries: SweepEntry[], overrides: Draft = {}): PlannedRun | null {
-    const { base, data, imported } = this.file
-    const writtenDraft = implyOwnRule(mergeDrafts(entries))
-    const draft = overrideDraft({ ...this.denseBaselineSettings, ...writtenDraft }, overrides)
-    let resolved = this.issues.resolve(entries, draft, this.options)
-    const privateOptions = resolved && data?.addNoisyLayout(resolved.config, this.options)
-    if (privateOptions) resolved = this.issues.resolve(entries, draft, privateOptions)
+  planRun(entries: SweepEntry[], tuning: Draft = {}): PlannedRun | null {
+    const { base, data, imported, tune } = this.file
+    const { control, place = tune[0]?.place ?? this.file.name } =
+      entries.find((entry) => entry.control) ?? {}
+    // A control follows a row whose algorithm and communication are not tuned.
+    const isTuningOfRow = (entry: SweepEntry) =>
+      tune.some(({ options }) => options.includes(entry)) &&
+      Object.keys(entry.draft).some((path) => getRole(path) !== 'training' || isOfAlgorithm(path))
+    const rowEntries =
+      control && control !== 'iid' ? entries.filter((entry) => !isTuningOfRow(entry)) : entries
+    const row = this.resolve(rowEntries, this.mergeEntries(rowEntries))
+    if (!row) return null
+    const importNotes = (isImported(row.config) && imported?.listNotes(row.config)) || []
+    for (const text of [...listNoteTexts(row.notes), ...importNotes]) this.notes.add(text)
+
+    const rowDraft = { ...this.testSets?.get(row.config.dataset), ...this.mergeEntries(entries) }
+    const draft = control ? this.planControlDraft(control, rowDraft, row.config) : rowDraft
+    const purpose = control ? `the control ${control}` : 'tune'
+    const isChanged = control || Object.keys(tuning).length > 0
+    const resolved =
+      isChanged || this.testSets
+        ? this.resolve(entries, overrideDraft(draft, tuning), {
+            place,
+            purpose: isChanged ? purpose : 'the test set that all rows share',
+          })
+        : row
     if (!resolved) return null
     const { config } = resolved
-    const control = entries.find((entry) => entry.control)?.control
     const name = entries.find(({ rowName }) => rowName)?.rowName
-    // Trials and controls add no notes: they differ from ordinary runs only in settings that the
-    // planner has chosen.
-    if (!Number(overrides.heldOutImages) && !control)
-      for (const text of [
-        ...listNoteTexts(resolved.notes),
-        ...((isImported(config) && imported?.listNotes(config)) || []),
-      ])
-        this.notes.add(text)
     for (const path of this.listActivePaths(resolved, entries)) this.usedPaths.add(path)
     const variedPaths = this.listActivePaths(
       resolved,
@@ -157,6 +190,26 @@ class Planner {
       config,
       settings: { ...(control && { control }), ...(name && { name }), ...settings },
     }
+  }
+
+  private mergeEntries(entries: readonly SweepEntry[]): Draft {
+    return { ...this.denseBaselineSettings, ...implyOwnRule(mergeDrafts(entries)) }
+  }
+
+  private resolve(entries: SweepEntry[], draft: Draft, cause?: PlannedChange) {
+    const resolved = this.issues.resolve(entries, draft, this.options, cause)
+    const privateOptions = resolved && this.file.data?.addNoisyLayout(resolved.config, this.options)
+    return privateOptions ? this.issues.resolve(entries, draft, privateOptions, cause) : resolved
+  }
+
+  private planControlDraft(id: ControlId, rowDraft: Draft, row: RunConfig): Draft {
+    const draft = deriveControl(id, rowDraft, row)
+    const globalBatch = countGlobalBatch(row)
+    if (id === 'centralized' && globalBatch > MAX_BATCH_SIZE)
+      this.notes.add(
+        `The global batch size is ${globalBatch}, so the control centralized takes more steps with ${MAX_BATCH_SIZE}, the largest batch.`,
+      )
+    return isOfVersion11(this.file) ? keepFormerShards(id, draft, row) : draft
   }
 
   /**
@@ -171,13 +224,9 @@ class Planner {
         (entry) =>
           isRow(entry) || Object.keys(entry.draft).every((path) => !(path in mergeDrafts(base))),
       )
-    return this.file.controls.flatMap(({ id, place }) => {
-      const baseRun = this.planRun([...base, ...firstOptions])
-      if (!baseRun) return []
-      const draft = overrideDraft(mergeDrafts(firstOptions), controlDrafts[id](baseRun.config))
-      const controlEntries = [{ place, control: id, draft }]
-      return [controlEntries]
-    })
+    const draft = mergeDrafts(firstOptions)
+    const inner = firstOptions.flatMap((entry) => [entry, ...(entry.inner ?? [])])
+    return this.file.controls.map(({ id, place }) => [{ place, control: id, draft, inner }])
   }
 
   /**
@@ -208,31 +257,31 @@ class Planner {
   private planCandidate(rowRun: PlannedRun, entries: SweepEntry[]): TuningCandidate | null {
     const { seeds } = this
     const { tune, trialLength } = this.file
-    const resultOverrides: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
+    // A run that stops at a target needs its validation set, and so do the rows beside it.
+    const commonTestSet = this.testSets?.get(rowRun.config.dataset)
+    const needsWholeData =
+      tune.length > 0 && !rowRun.config.stopAtTarget && !Number(commonTestSet?.heldOutImages)
     const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) =>
-      this.planRun([...entries, ...seed], resultOverrides),
+      this.planRun([...entries, ...seed], needsWholeData ? { heldOutImages: '0' } : {}),
     )
-    const trialOverrides = runs[0] && trialLength && shortenToTrial(runs[0].config, trialLength)
-    const trial = this.planRun(
-      [...entries, ...seeds.slice(0, 1)],
-      tune.length > 0
-        ? { heldOutImages: formatHeldOutCount(rowRun.config), ...trialOverrides }
-        : {},
-    )
-    if (!trial || !runs.every((run) => run !== null)) return null
-    // A shortened trial takes the settings of the full run, so that it still matches a row that
-    // varies the number of steps.
-    const { settings } = trialOverrides ? runs[0] : trial
+    if (!runs.every((run) => run !== null)) return null
+    const trialDraft = tune.length > 0 && toTrial(runs[0].config, rowRun.config, trialLength)
+    const trial = trialDraft
+      ? this.planRun([...entries, ...seeds.slice(0, 1)], trialDraft)
+      : runs[0]
+    if (!trial) return null
+    // A trial takes the settings of the full run, so that it still matches a row that varies the
+    // number of steps.
+    const { settings } = runs[0]
     const tuned = Object.fromEntries(
       Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in rowRun.settings)),
     )
-    const workersTrainAlone = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
-    return {
-      tuned,
-      trial: { ...trial, settings },
-      runs,
-      ...(workersTrainAlone && { score: 'mean' }),
-    }
+    return { tuned, trial: { ...trial, settings }, runs, ...this.chooseScore(trial.config) }
+  }
+
+  private chooseScore(run: RunConfig): Pick<TuningCandidate, 'score'> {
+    if (isPersonalized(run) && !isOfVersion11(this.file)) return { score: 'personalized' }
+    return run.workers > 1 && findPartnerKind(run) === 'nobody' ? { score: 'mean' } : {}
   }
 
   /** Lists the settings of these entries that apply to the run. */
@@ -269,6 +318,8 @@ function keepBaselinesDense(entries: readonly SweepEntry[]): Draft {
     : {}
 }
 
+const isOfAlgorithm = (path: string) => path.startsWith('algorithm.')
+
 const isRow = ({ rowName }: SweepEntry) => rowName !== undefined
 
 /** A row or a control may have its length in another unit than `base`. */
@@ -295,13 +346,18 @@ export const listPlanKeys = ({ rows }: SweepPlan): string[] =>
     candidates.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]),
   )
 
-/** Returns the setting that shortens a run to this fraction of its length, for a trial. */
-function shortenToTrial({ steps, rounds }: RunConfig, trialFraction: number): Draft {
-  return { [rounds > 0 ? 'rounds' : 'steps']: String(Math.ceil(trialFraction * steps)) }
+/**
+ * Returns the settings that make a trial of a run: a validation set, and a share of its length that
+ * still holds each of its periods, such as a round of local steps.
+ */
+function toTrial(run: RunConfig, row: RunConfig, share?: number): Draft {
+  const heldOutImages = row.heldOutImages || Math.round(HELD_OUT_SHARE * row.trainImages)
+  const trial = { ...run, heldOutImages }
+  const steps = share ? Math.ceil(share * run.steps) : countRunSteps(trial)
+  const minSteps = countStepsOfLongestPeriod(trial)
+  const length = { [run.rounds > 0 ? 'rounds' : 'steps']: Math.max(steps, minSteps) }
+  return toDraft({ heldOutImages, ...((share || steps < minSteps) && length) })
 }
-
-const formatHeldOutCount = ({ trainImages, heldOutImages }: RunConfig) =>
-  String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
 function pickSettings(
@@ -344,6 +400,12 @@ function listCombinations(axes: readonly Axis[]): SweepEntry[][] {
   )
 }
 
+/** Why the planner has changed a run's settings, and the place in the file that asks for that. */
+interface PlannedChange {
+  place: string
+  purpose: string
+}
+
 /** Collects errors in the configurations, once for each place in the file. */
 class IssueCollector {
   private readonly issues = new Map<string, ConfigIssue>()
@@ -351,7 +413,12 @@ class IssueCollector {
   constructor(private readonly file: SweepFile) {}
 
   /** Null if the settings are invalid. */
-  resolve(entries: SweepEntry[], draft: Draft, options: ResolveOptions): ResolvedSettings | null {
+  resolve(
+    entries: SweepEntry[],
+    draft: Draft,
+    options: ResolveOptions,
+    cause?: PlannedChange,
+  ): ResolvedSettings | null {
     const locateField = (field: string) =>
       entries
         .flatMap((entry) => [entry, ...(entry.inner ?? [])])
@@ -369,7 +436,13 @@ class IssueCollector {
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {
-        const issue = { field: locateField(field), message: formatFieldIssue(field, message) }
+        const text = formatFieldIssue(field, message)
+        const issue = cause
+          ? {
+              field: cause.place,
+              message: `${cause.purpose} needs a run that is not possible. Its ${toSettingName(field)}: ${text}`,
+            }
+          : { field: locateField(field), message: text }
         this.issues.set(JSON.stringify(issue), issue)
       }
       return null

@@ -46,6 +46,8 @@ import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
 /** Reading stops after this many errors, because nobody reads more at once. */
 const MAX_ISSUES = 10
+/** Merges of merges can multiply, so their number is limited. */
+const MAX_MERGES = 1_000
 
 const SECTION_NAMES = ['name', 'version', 'base', 'rows', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [
@@ -93,6 +95,7 @@ class SweepReader {
   private readonly yaml: YamlDocument
   private readonly text: string
   private version?: number
+  private mergeCount = 0
 
   constructor(
     private readonly file: string,
@@ -474,7 +477,14 @@ class SweepReader {
     }
     const pairs: { name: string; place: string; value: Node | null }[] = []
     const pairByName = new Map<string, (typeof pairs)[number]>()
+    const mergedMaps: (Node | null)[] = []
     for (const { key, value } of node.items) {
+      if (isScalar(key) && key.source === '<<') {
+        const merged = this.resolveAlias(value as Node | null)
+        const maps = isSeq(merged) ? (merged.items as Node[]) : [merged]
+        mergedMaps.push(...maps.map((map) => this.resolveAlias(map)))
+        continue
+      }
       const previousPair = pairs.at(-1)
       if (value === null && previousPair && this.areJoined(previousPair.value, key)) {
         // To YAML, `{ learningRate: 0,05 }` has a second key, 05. No setting is called so.
@@ -497,6 +507,18 @@ class SweepReader {
       } else if (isSeq(earlierPair.value) && isSeq(pair.value))
         earlierPair.value = joinLists(earlierPair.value, pair.value)
       else this.addIssue(place, 'stands here twice; expected each name once')
+    }
+    // YAML's merge key: a mapping's own keys come first, and then those of each merged one.
+    for (const map of mergedMaps) {
+      if (++this.mergeCount > MAX_MERGES)
+        throw new ConfigError([
+          {
+            field: where,
+            message: `<< merges a mapping into itself, or more than ${MAX_MERGES} times`,
+          },
+        ])
+      for (const pair of this.readPairs(map, where, 'a mapping after <<', prefix, toName))
+        if (!pairs.some(({ name }) => name === pair.name)) pairs.push(pair)
     }
     return pairs
   }

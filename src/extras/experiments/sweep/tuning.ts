@@ -48,14 +48,19 @@ function evaluateTuning(
   }
 }
 
-/**
- * Scores a trial by how soon it reaches `targetLoss`, or else by its R² or accuracy.
- * `candidate.score` says whether the averaged model or the local ones count. Higher is better.
- */
-function scoreTrial(trial: RunRecord, candidate: TuningCandidate, targetLoss?: number): number {
+/** Scores a trial by how soon it reaches `targetLoss`, or else by its result. Higher is better. */
+function scoreTrial(trial: RunRecord, { score }: TuningCandidate, targetLoss?: number): number {
   if (targetLoss !== undefined) return scoreStepsToLoss(trial.curve, targetLoss)
-  return (trial.r2 ?? trial.accuracy)?.[candidate.score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY
+  return getResult(trial, score) ?? Number.NEGATIVE_INFINITY
 }
+
+/** Returns a run's R² or accuracy. A regression has no personalized one, so its local models count. */
+export const getResult = (
+  { r2, accuracy, personalizedAccuracy }: RunRecord,
+  score?: TuningCandidate['score'],
+) =>
+  (score === 'personalized' ? personalizedAccuracy : undefined) ??
+  (r2 ?? accuracy)?.[score ? 'mean' : 'averaged']
 
 const findLowestRateCandidate = (candidates: TuningCandidate[]) =>
   candidates.reduce((a, b) => (b.trial.config.learningRate < a.trial.config.learningRate ? b : a))

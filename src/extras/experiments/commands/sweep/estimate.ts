@@ -6,8 +6,13 @@
 
 import { nodeBackendOptions } from '../../../../cli/system/tunings.ts'
 import { estimateComputeSeconds } from '../../../../cluster/index.ts'
-import { getSpeedKey, measureRunSpeed, type RunSpeed } from '../../../../engine/index.ts'
-import type { SweepPlan } from '../../sweep/plan-types.ts'
+import {
+  describeBudget,
+  getSpeedKey,
+  measureRunSpeed,
+  type RunSpeed,
+} from '../../../../engine/index.ts'
+import type { PlannedRun, SweepPlan } from '../../sweep/plan-types.ts'
 import { formatRowSettings } from '../../sweep/table.ts'
 import { countRuns, listExpectedRuns } from '../../sweep/tuning.ts'
 import { createSweepBackendChooser } from './backend.ts'
@@ -51,7 +56,7 @@ export async function describeDryRun(plan: SweepPlan, threads: number): Promise<
 /** Returns a line for each run of a row. */
 function describeRowRuns({ candidates }: SweepPlan['rows'][number]): string[] {
   const { runs, tuned: tunedSettings } = candidates[0]
-  if (candidates.length === 1) return runs.map(({ settings }) => formatRowSettings(settings))
+  if (candidates.length === 1) return runs.map((run) => describeRun(run))
   const trialLines = candidates.map(
     ({ trial }) => `${formatRowSettings(trial.settings)}: a trial, on held-out images`,
   )
@@ -59,8 +64,13 @@ function describeRowRuns({ candidates }: SweepPlan['rows'][number]): string[] {
   const placeholders = Object.fromEntries(
     Object.keys(tunedSettings).map((name) => [name, 'the best']),
   )
-  const finalLines = runs.map(({ settings }) => formatRowSettings({ ...settings, ...placeholders }))
+  const finalLines = runs.map((run) => describeRun(run, placeholders))
   return [...trialLines, ...finalLines]
+}
+
+function describeRun({ settings, config }: PlannedRun, placeholders = {}): string {
+  const budget = config.megabytes > 0 ? `: ${describeBudget(config)}` : ''
+  return `${formatRowSettings({ ...settings, ...placeholders })}${budget}`
 }
 
 const MINUTE_SECONDS = 60

@@ -1,9 +1,9 @@
 import { createProgressLine } from '../../../../cli/system/progress.ts'
-import type { SweepPlan } from '../../sweep/plan-types.ts'
+import type { SweepPlan, TuningCandidate } from '../../sweep/plan-types.ts'
 import { findRunRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { formatRowSettings } from '../../sweep/table.ts'
-import type { RunRecord } from '../../sweep/tuning.ts'
+import { getResult, type RunRecord } from '../../sweep/tuning.ts'
 import { formatSpread, getScore } from '../../table/columns.ts'
 
 const HOUR_MS = 3_600_000
@@ -61,17 +61,14 @@ export class SweepProgress {
   }
 }
 
-/**
- * @param score `mean` for the mean over the workers' local models; without it, the averaged model's
- * result is shown
- */
-function formatResult(
-  { purpose, status, message, accuracy, r2 }: RunRecord,
-  score?: 'mean',
-): string {
+/** @param score without it, the averaged model's result is shown */
+function formatResult(record: RunRecord, score?: TuningCandidate['score']): string {
+  const { purpose, status, message, r2 } = record
   if (status === 'failed') return `FAILED: ${message}`
-  const fraction = (r2 ?? accuracy)?.[score ?? 'averaged'] ?? 0
-  const modelsPrefix = score ? "workers' local models " : ''
+  const fraction = getResult(record, score) ?? 0
+  const modelsPrefix = score
+    ? { mean: "workers' local models ", personalized: 'personalized ' }[score]
+    : ''
   const metricPrefix = r2 ? 'R² ' : ''
   const dataSuffix = purpose === 'trial' ? ' on the validation set' : ''
   return `${modelsPrefix}${metricPrefix}${(fraction * 100).toFixed(1)} %${dataSuffix}`
