@@ -465,6 +465,7 @@ export type {
   SettingsFile,
   UserDataFacts,
 } from './settings/types.ts'
+export { describeSentVectors } from './settings/upload.ts'
 
 // Reading what people type: names, numbers and text files.
 

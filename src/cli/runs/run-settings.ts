@@ -7,6 +7,9 @@
 import type { OpenedCheckpoint } from '../../cluster/index.ts'
 import {
   ConfigError,
+  describeBudget,
+  describeNetwork,
+  describeSentVectors,
   findDifferentialPrivacy,
   formatNameList,
   getDataTraits,
@@ -146,13 +149,18 @@ export function printDryRun({ config, origins, notes }: RunSettings, asJson = fa
   const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
     formatRow(getFieldFlag({ path }), value, origins[path]),
   )
+  const traffic = [
+    ...(describeNetwork(config) ? describeSentVectors(config) : []),
+    ...(config.megabytes > 0 ? [describeBudget(config)] : []),
+  ]
   const omissionNote = 'Settings that are off or have no effect here are left out; --json has all.'
   const table = [
     formatRow('setting', 'value', 'origin'),
     ...rows,
+    ...(traffic.length > 0 ? ['', ...traffic] : []),
     ...[...notes, omissionNote].map((note) => `\n${note}`),
   ].join('\n')
   process.stdout.write(
-    `${asJson ? JSON.stringify({ config: toStoredConfig(config), origins, notes }) : table}\n`,
+    `${asJson ? JSON.stringify({ config: toStoredConfig(config), origins, notes, traffic }) : table}\n`,
   )
 }

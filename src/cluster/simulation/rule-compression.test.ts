@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import {
   type Backend,
   chooseBackend,
+  describeSentVectors,
   findAlgorithm,
   openBackend,
   type RunConfigInput,
@@ -131,6 +132,31 @@ describe('a variant of one’s own', () => {
       Math.max(...own.model.map((value, k) => Math.abs(value - builtIn.model[k]))),
     ).toBeLessThan(1e-6)
     expect(own.payloads).toEqual(builtIn.payloads)
+  })
+
+  it('is compressed alike however it is spelled, and a dry run says how', async () => {
+    const [plain, spelled] = [
+      'y = mix(y + g - g_before)',
+      'm = 0 m + g\ny = mix(y + m - m_before)',
+    ].map((lines) => ({ algorithm: typed(`${lines}\nx = mix(x - eta y)`), ...fourBits }))
+    expect(await train(spelled)).toEqual(await train(plain))
+    expect(describeSentVectors(resolveConfig(spelled).config)).toEqual([
+      'mixes y every step: role tracker, 4 bits, error feedback',
+      'mixes x every step: role model, 1 bit, public copies',
+    ])
+  })
+
+  it('follows the built-in Adam', async () => {
+    const rule = `m = 0.9 m + 0.1 g, v = beta v + (1 - beta) g^2, alpha = 0.9, beta = 0.999
+      x = mix(x - eta (m / (1 - alpha^t)) / (sqrt(v / (1 - beta^t)) + 0.01))`
+    const settings = { weightDecay: 0, learningRate: 0.001, biasRate: 1, steps: 3 }
+    const own = await train({ ...settings, algorithm: typed(rule) })
+    const builtIn = await train({
+      ...settings,
+      algorithm: { id: 'd-psgd' },
+      optimizer: { id: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 0.01 },
+    })
+    expect(Math.max(...own.model.map((x, k) => Math.abs(x - builtIn.model[k])))).toBeLessThan(1e-6)
   })
 
   it('gets the hyperparameters that a recipe has for GT-Muon', () => {

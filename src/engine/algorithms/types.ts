@@ -176,6 +176,8 @@ export interface Transfer {
   period: number
   /** the kinds of its dense vectors */
   vectors: readonly VectorKind[]
+  /** what the pseudocode calls them */
+  names?: readonly string[]
   /** the number of its compressed vectors */
   messages: number
   /** whether `resetCompressor` makes these, and not `compressor` */

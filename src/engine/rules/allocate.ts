@@ -4,10 +4,17 @@
  * the slot in which it must end up.
  */
 
-import { type Block, listInputs, type Node, type Term } from './analyze.ts'
+import {
+  type AnalyzedRule,
+  type Block,
+  listInputs,
+  type Node,
+  type Role,
+  type Term,
+} from './analyze.ts'
 import type { Operation, Source, Transfer } from './program.ts'
 import { RuleError } from './syntax.ts'
-import { isModel, isTracker } from './vector-roles.ts'
+import { inferRole } from './vector-roles.ts'
 
 /** The most vectors that travel in one exchange: the model, and one of each other kind. */
 const MAX_VECTORS_PER_EXCHANGE = 5
@@ -24,14 +31,14 @@ export interface OrderedBlock extends Pick<Block, 'results'> {
 export function allocateVectors(
   block: OrderedBlock,
   slots: readonly string[],
-  stepsPerRound: number,
+  rule: AnalyzedRule,
 ): { operations: Operation[]; vectorCount: number } {
   const vectors = new VectorTable(block, slots)
   for (const nodes of block.levels) {
     const exchanges = nodes.filter((node) => node.kind === 'exchanged')
     for (const method of ['mix', 'average']) {
       const sentTogether = exchanges.filter((node) => node.method === method)
-      if (sentTogether.length > 0) emitExchange(vectors, sentTogether, stepsPerRound)
+      if (sentTogether.length > 0) emitExchange(vectors, sentTogether, rule)
     }
     for (const node of nodes) emitComputation(vectors, node)
   }
@@ -56,8 +63,24 @@ function emitComputation(vectors: VectorTable, node: Node): void {
     vectors.free(direction)
     for (const input of listInputs(node)) vectors.release(input)
     vectors.place(node, model)
-  } else if (node.kind === 'combination') emitCombination(vectors, node, node.terms)
+  } else if (node.kind === 'elementwise') emitElementwise(vectors, node)
+  else if (node.kind === 'combination') emitCombination(vectors, node, node.terms)
   vectors.moveResultsHome()
+}
+
+function emitElementwise(vectors: VectorTable, node: Extract<Node, { kind: 'elementwise' }>): void {
+  const copies: number[] = []
+  const operands = node.operands.map((operand): Source => {
+    const source = vectors.locate(operand)
+    if (source.storage !== 'message') return source
+    copies.push(vectors.copy(operand))
+    return { storage: 'vector', index: copies[copies.length - 1] }
+  })
+  const into = vectors.findFree(vectors.findHome(node))
+  vectors.operations.push({ kind: 'elementwise', operation: node.operation, into, operands })
+  for (const copy of copies) vectors.free(copy)
+  for (const operand of node.operands) vectors.release(operand)
+  vectors.place(node, into)
 }
 
 /**
@@ -90,12 +113,12 @@ function emitCombination(vectors: VectorTable, node: Node, terms: readonly Term[
 function emitExchange(
   vectors: VectorTable,
   nodes: readonly Extract<Node, { kind: 'exchanged' }>[],
-  stepsPerRound: number,
+  rule: AnalyzedRule,
 ): void {
   const sent: number[] = []
   const messages: Transfer[] = []
-  let model: number | null = null
-  let tracker: number | null = null
+  const names: string[] = []
+  const roles: { index: number; role: Role; isDeclared: boolean }[] = []
   for (const node of nodes) {
     const source = vectors.locate(node.operand)
     if (source.storage === 'message') {
@@ -109,16 +132,36 @@ function emitExchange(
     vectors.release(node.operand)
     vectors.place(node, index)
     sent.push(index)
-    if (model === null && isModel(node.operand, stepsPerRound)) model = index
-    else if (tracker === null && isTracker(node.operand)) tracker = index
+    names.push(node.sentAs)
+    const declaredRole = rule.declaredRoles.get(node.sentAs)
+    roles.push({
+      index,
+      role: declaredRole ?? inferRole(rule, node),
+      isDeclared: Boolean(declaredRole),
+    })
   }
   const [{ method, line }] = nodes
+  const [model, tracker] = (['model', 'tracker'] as const).map((role) => {
+    const candidates = roles.filter((candidate) => candidate.role === role)
+    const declared = candidates.filter(({ isDeclared }) => isDeclared)
+    if (declared.length > 1)
+      throw new RuleError(line, `of the vectors that travel together, only one can be the ${role}`)
+    return (declared[0] ?? candidates[0])?.index ?? null
+  })
   if (sent.length > (model === null ? MAX_VECTORS_PER_EXCHANGE - 1 : MAX_VECTORS_PER_EXCHANGE))
     throw new RuleError(
       line,
       `at most ${MAX_VECTORS_PER_EXCHANGE} vectors can travel in one round, with the model among them; here are ${sent.length}`,
     )
-  vectors.operations.push({ kind: 'exchange', method, vectors: sent, model, tracker, messages })
+  vectors.operations.push({
+    kind: 'exchange',
+    method,
+    vectors: sent,
+    names,
+    model,
+    tracker,
+    messages,
+  })
   vectors.moveResultsHome()
 }
 

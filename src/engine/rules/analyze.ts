@@ -1,7 +1,7 @@
 /*
  * The semantic analysis of an update rule (syntax.ts): which of its names are numbers and which
  * vectors, and how each vector is computed from others. Every expression is a linear combination of
- * vectors, so a rule becomes a small dataflow graph, which schedule.ts turns into operations. No
+ * vectors and of functions of them, so a rule becomes a small dataflow graph, which schedule.ts turns into operations. No
  * part of a rule is ever run as JavaScript.
  *
  * A rule has two blocks: the lines of each gradient step, and the lines after "every K steps:",
@@ -9,6 +9,7 @@
  * step ago, `v_start` is v when the round began, and `v_mean` is its mean over the round.
  */
 
+import { type ElementwiseName, raiseToPower } from './elementwise.ts'
 import {
   type Assignment,
   type Expression,
@@ -48,14 +49,27 @@ export type Node = {
   | /** the value that a slot has from earlier steps */ { kind: 'kept'; slot: string }
   | { kind: 'gradient'; point: Node }
   | { kind: 'combination'; terms: readonly Term[] }
+  | { kind: 'elementwise'; operation: ElementwiseName; operands: readonly Node[] }
   | { kind: 'compressed'; operand: Node }
   | /** the model after one step of Muon along `operand` */ {
       kind: 'optimized'
       model: Node
       operand: Node
     }
-  | { kind: 'exchanged'; method: 'mix' | 'average'; operand: Node; overSenders?: true }
+  | /** `sentAs` is the name by which people know what is sent. */ {
+      kind: 'exchanged'
+      method: 'mix' | 'average'
+      operand: Node
+      sentAs: string
+      overSenders?: true
+    }
 )
+
+/** What a sent vector is, which decides how it is compressed (vector-roles.ts). */
+const roleNames = ['model', 'tracker', 'plain'] as const
+export type Role = (typeof roleNames)[number]
+/** A line such as `y_role = tracker` declares a role. */
+const ROLE_SUFFIX = '_role'
 
 /** The lines of a step, or of what follows at the end of a round. */
 export interface Block {
@@ -69,6 +83,8 @@ export interface AnalyzedRule {
   stepsPerRound: number
   /** The momentum of Muon; null if the rule does not call `muon`. */
   muonBeta: number | null
+  /** by the name of the sent vector */
+  declaredRoles: ReadonlyMap<string, Role>
   step: Block
   round: Block | null
 }
@@ -138,6 +154,7 @@ class Analysis {
   /** The names that are used as `name_start` and `name_mean`, with the line of their first use. */
   private readonly startUses = new Map<string, number>()
   private readonly meanUses = new Map<string, number>()
+  private readonly declaredRoles = new Map<string, Role>()
   private stepsPerRound = 1
   private muonBeta: number | null = null
 
@@ -146,7 +163,8 @@ class Analysis {
     // repeats until nothing changes.
     for (let previousCount = -1; previousCount !== this.vectors.size;) {
       previousCount = this.vectors.size
-      for (const { name, value } of lines) if (this.isVector(value)) this.vectors.add(name)
+      for (const { name, value } of lines)
+        if (!name.endsWith(ROLE_SUFFIX) && this.isVector(value)) this.vectors.add(name)
     }
   }
 
@@ -208,6 +226,13 @@ class Analysis {
           this.report(line, `“${name}” is computed here, but no line uses it to change the model`)
     if (![...nodes].some(({ kind }) => kind === 'gradient'))
       this.report(lastLine, 'no line uses the gradient g, so nothing would be learned')
+    const sentNames = [...nodes].flatMap((node) => (node.kind === 'exchanged' ? node.sentAs : []))
+    for (const { name, line } of this.lines)
+      if (name.endsWith(ROLE_SUFFIX) && !sentNames.includes(name.slice(0, -ROLE_SUFFIX.length)))
+        this.report(
+          line,
+          `“${name}” is for a vector that is sent; these are: ${sentNames.join(', ') || 'none'}`,
+        )
     const keepUsedResults = ({ results }: BlockBuilder) => ({
       results: new Map([...results].filter(([slot]) => slots.has(slot))),
     })
@@ -220,6 +245,7 @@ class Analysis {
       numbers,
       stepsPerRound: this.stepsPerRound,
       muonBeta: this.muonBeta,
+      declaredRoles: this.declaredRoles,
       step: keepUsedResults(stepBlock),
       round: roundBlock && keepUsedResults(roundBlock),
     }
@@ -240,16 +266,23 @@ class Analysis {
 
   private isVector(expression: Expression): boolean {
     if (expression.kind === 'name') return this.vectors.has(expression.name)
-    if (expression.kind === 'number') return false
+    if (expression.kind === 'number' || expression.kind === 'power of t') return false
+    if (expression.kind === 'math') return this.isVector(expression.operand)
     return (
       expression.kind === 'call' || expression.parts.some((part) => this.isVector(part.operand))
     )
   }
 
   private define(assignment: Assignment): void {
-    const { name, line } = assignment
+    const { name, line, value } = assignment
     if (Object.hasOwn(reservedNames, name))
       throw new RuleError(line, `“${name}” is ${reservedNames[name]}`)
+    if (name.endsWith(ROLE_SUFFIX)) {
+      const role = roleNames.find((one) => value.kind === 'name' && value.name === one)
+      if (!role) throw new RuleError(line, `“${name}” is one of: ${roleNames.join(', ')}`)
+      this.declaredRoles.set(name.slice(0, -ROLE_SUFFIX.length), role)
+      return
+    }
     if (this.vectors.has(name)) return
     const earlierDefinition = this.numbers.get(name)
     if (earlierDefinition)
@@ -341,6 +374,19 @@ class Analysis {
         if (!block)
           throw new RuleError(line, `“${expression.name}” gives a vector, and here stands a number`)
         return block.evaluateCall(expression, line)
+      case 'math': {
+        const { name, operand } = expression
+        const value = this.evaluate(operand, line, block)
+        if ('terms' in value) return applyElementwise(name, [value], line)
+        const compute = { sign: Math.sign, sqrt: Math.sqrt, abs: Math.abs, norm: Math.abs }[name]
+        const factor = combineFactors(value.factor, 0, compute)
+        if (Number.isNaN(factor)) throw new RuleError(line, 'a negative number has no square root')
+        return { factor }
+      }
+      case 'power of t': {
+        const base = this.evaluate(expression.operand, line, null) as { factor: Factor }
+        return { factor: combineFactors(base.factor, ({ t }) => t, raiseToPower) }
+      }
       case 'sum': {
         const values = expression.parts.map((part) =>
           scaleValue(this.evaluate(part.operand, line, block), part.sign),
@@ -352,11 +398,7 @@ class Analysis {
               0,
             ),
           }
-        if (values.some((value) => 'factor' in value))
-          throw new RuleError(line, 'a number is added to a vector, or taken from one')
-        return {
-          terms: mergeTerms(values.flatMap((value) => ('terms' in value ? value.terms : []))),
-        }
+        return { terms: mergeTerms(values.flatMap((value) => toTerms(value, line))) }
       }
       case 'product': {
         let factor: Factor = 1
@@ -372,11 +414,9 @@ class Analysis {
             factor = isDivisor
               ? combineFactors(factor, value.factor, (a, b) => a / b)
               : multiplyFactors(factor, value.factor)
-          else if (isDivisor || vector)
-            throw new RuleError(
-              line,
-              `vectors can only be multiplied with numbers, and not with or by each other`,
-            )
+          else if (isDivisor)
+            vector = applyElementwise('divide', [vector ?? { factor: 1 }, value], line)
+          else if (vector) vector = applyElementwise('multiply', [vector, value], line)
           else vector = value
         }
         if (typeof factor === 'number' && !isFiniteFloat32(factor))
@@ -424,6 +464,24 @@ const scaleValue = (value: Value, factor: Factor): Value =>
         })),
       }
 
+/** Beside a vector, a number stands for a vector that has it in all entries. */
+const toTerms = (value: Value, line: number): Term[] =>
+  'terms' in value
+    ? value.terms
+    : [{ ...value, operand: { kind: 'elementwise', operation: 'ones', operands: [], line } }]
+
+function combineTerms(terms: readonly Term[], line: number): Node {
+  const [first, ...others] = terms
+  return first?.factor === 1 && others.length === 0
+    ? first.operand
+    : { kind: 'combination', terms, line }
+}
+
+function applyElementwise(operation: ElementwiseName, values: Value[], line: number): Value {
+  const operands = values.map((value) => combineTerms(toTerms(value, line), line))
+  return { terms: [{ factor: 1, operand: { kind: 'elementwise', operation, operands, line } }] }
+}
+
 /** Adds up the factors of each vector. */
 function mergeTerms(terms: readonly Term[]): Term[] {
   const factors = new Map<Node, Factor>()
@@ -444,6 +502,7 @@ function mergeTerms(terms: readonly Term[]): Term[] {
 /** Lists the nodes from which a node is computed directly. */
 export function listInputs(node: Node): readonly Node[] {
   if (node.kind === 'combination') return node.terms.map(({ operand }) => operand)
+  if (node.kind === 'elementwise') return node.operands
   if (node.kind === 'gradient') return [node.point]
   if (node.kind === 'optimized') return [node.model, node.operand]
   return node.kind === 'kept' ? [] : [node.operand]
@@ -461,6 +520,8 @@ class BlockBuilder implements Block {
    */
   private readonly previousValueSlots = new Map<string, Map<Node, string>>()
   private gradient: Node | null = null
+  /** The name that the current line assigns. */
+  private target = ''
 
   constructor(
     private readonly analysis: Analysis,
@@ -468,6 +529,7 @@ class BlockBuilder implements Block {
   ) {}
 
   assign({ name, value, line }: Assignment): void {
+    this.target = name
     const node = this.toNode(this.analysis.evaluate(value, line, this), line)
     if (node.kind !== 'kept' && node.kind !== 'gradient') node.name ??= name
     this.results.set(name, node)
@@ -542,6 +604,7 @@ class BlockBuilder implements Block {
     const value = this.analysis.evaluate(operand, line, this)
     if ('factor' in value) throw new RuleError(line, `“${name}” takes a vector, such as ${name}(x)`)
     const node = this.toNode(value, line)
+    const sentAs = operand.kind === 'name' ? operand.name : this.target
     if (name === 'muon') return this.computeMuonDirection(node, line)
     if (overSenders) {
       if (node.kind !== 'compressed')
@@ -553,7 +616,14 @@ class BlockBuilder implements Block {
         terms: [
           {
             factor: 1,
-            operand: { kind: 'exchanged', method: 'average', operand: node, line, overSenders },
+            operand: {
+              kind: 'exchanged',
+              method: 'average',
+              operand: node,
+              line,
+              sentAs,
+              overSenders,
+            },
           },
         ],
       }
@@ -563,7 +633,9 @@ class BlockBuilder implements Block {
         {
           factor: 1,
           operand:
-            name === 'grad' ? this.gradientAt(node, line) : this.applyFunction(name, node, line),
+            name === 'grad'
+              ? this.gradientAt(node, line)
+              : this.applyFunction(name, node, line, sentAs),
         },
       ],
     }
@@ -584,13 +656,19 @@ class BlockBuilder implements Block {
     }
   }
 
-  private applyFunction(name: 'mix' | 'average' | 'compress', operand: Node, line: number): Node {
+  private applyFunction(
+    name: 'mix' | 'average' | 'compress',
+    operand: Node,
+    line: number,
+    sentAs: string,
+  ): Node {
     if (name === 'compress') return { kind: 'compressed', operand, line }
     // A vector that is exchanged twice is sent only once.
     const node = this.exchangeByInput[name].get(operand) ?? {
       kind: 'exchanged',
       method: name,
       operand,
+      sentAs,
       line,
     }
     this.exchangeByInput[name].set(operand, node)
@@ -631,9 +709,12 @@ class BlockBuilder implements Block {
   /** Converts a value to a single node. */
   private toNode(value: Value, line: number): Node {
     if ('factor' in value) throw new RuleError(line, 'a vector cannot become a number')
-    const [first, ...others] = value.terms
-    return first?.factor === 1 && others.length === 0
-      ? first.operand
-      : { kind: 'combination', terms: value.terms, line }
+    // Beside a function, as in sqrt(v) + epsilon, a number is meant. In x - eta, g is missing.
+    const functions = value.terms.flatMap(({ operand }) =>
+      operand.kind === 'elementwise' ? operand.operation : [],
+    )
+    if (functions.length > 0 && functions.every((name) => name === 'ones'))
+      throw new RuleError(line, 'a number is added to a vector, or taken from one')
+    return combineTerms(value.terms, line)
   }
 }

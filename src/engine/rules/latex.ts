@@ -24,6 +24,7 @@ const latexReplacements: readonly Replacement[] = [
     /\\(?:left|right|[bB]igg?[lr]?|displaystyle|textstyle|limits|nonumber|notag|state|q?quad)(?![A-Za-z])|\\[,;:! ()[\]]|[$&`]/gi,
     ' ',
   ],
+  [/(?:\\\||\\lVert|\|\||‖)([^|‖]*?)(?:\\\||\\rVert|\|\||‖)(?:_2|_\{2\})?/g, ' norm($1)'],
   /** All brackets become parentheses, and an accent becomes a suffix, as in m_hat. */
   [/\\\{|\[/g, '('],
   [/\\\}|\]/g, ')'],
@@ -45,12 +46,14 @@ const latexReplacements: readonly Replacement[] = [
    * only now.
    */
   [/\^‹([ij])›/g, '_$1'],
+  [/\\sqrt\s*\{([^{}]*)\}|√\s*(\w+)/g, ' sqrt($1$2)'],
+  [/√/g, ' sqrt'],
   FRACTION,
   /**
    * Operators become signs, other commands such as Greek letters their names, and 2 * 10^-3 becomes
    * 2e-3.
    */
-  [/\\(?:cdot|times|ast)(?![A-Za-z])/g, '*'],
+  [/\\(?:cdot|odot|times|ast)(?![A-Za-z])/g, '*'],
   [/\\(?:leftarrow|gets|coloneqq)(?![A-Za-z])/g, '='],
   [/\\sum(?![A-Za-z])/g, 'Σ'],
   [/\\nabla(?![A-Za-z])/g, '∇'],

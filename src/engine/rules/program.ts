@@ -4,6 +4,7 @@
  */
 
 import type { AnalyzedRule, Factor } from './analyze.ts'
+import type { ElementwiseName } from './elementwise.ts'
 
 /**
  * Where a value is: one of the rule's vectors, a message, or the gradient, which must not be
@@ -20,6 +21,8 @@ export type Operation =
       selfFactor?: Factor
       terms: readonly { factor: Factor; operand: Source }[]
     }
+  /** No operand is a message, or the vector `into`. */
+  | { kind: 'elementwise'; operation: ElementwiseName; into: number; operands: readonly Source[] }
   | { kind: 'compress'; operand: number; into: number }
   /** Takes a step of Muon: moves the vector `model` along `direction`, which is overwritten. */
   | { kind: 'optimize'; model: number; direction: number }
@@ -31,6 +34,8 @@ export type Operation =
       kind: 'exchange'
       method: 'mix' | 'average'
       vectors: readonly number[]
+      /** what the rule calls each of them */
+      names: readonly string[]
       model: number | null
       tracker: number | null
       messages: readonly Transfer[]

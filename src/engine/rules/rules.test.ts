@@ -6,12 +6,12 @@ import {
   listRuleNumbers as numbersIn,
   setRuleNumber,
 } from '../../library/index.ts'
-import { createRuleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
+import { createRuleAlgorithm, listProgramTransfers } from '../algorithms/from-rule/algorithm.ts'
 import type { RosterChangeContext } from '../algorithms/types.ts'
 import { createPlainVectorSpace } from '../backends/plain/device.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
-import { compileRule } from './compile.ts'
+import { compileRule, getRuleProgram } from './compile.ts'
 import { type Expression, parseRule } from './syntax.ts'
 
 const problemsOf = (text: string) => {
@@ -26,9 +26,12 @@ it.each([
   ],
   ['x = x - eta g\nx = x + mix(c) - c', '2: “c” is sent, but never changes'],
   [
-    'x = x - eta g g',
-    '1: vectors can only be multiplied with numbers, and not with or by each other',
+    'x = mix(x - eta tanh(g))',
+    '1: there is no function “tanh”; allowed: mix, average, compress, grad, senderAverage, muon, sign, sqrt, abs, norm',
   ],
+  ['x = x - sqrt(-1) g', '1: a negative number has no square root'],
+  ['x = mix(x - eta g)\nx_role = main', '2: “x_role” is one of: model, tracker, plain'],
+  ['x = mix(x - eta g)\ny_role = plain', '2: “y_role” is for a vector that is sent; these are: x'],
   ['x = x - eta', '1: a number is added to a vector, or taken from one'],
   [
     'm = 0.9 m + g\nx = x - eta g',
@@ -85,14 +88,14 @@ it.each([
     '1: “,” has no place in “mix(x, g)”; brackets hold one vector, as in mix(x), and elsewhere a comma comes before the next name and its “=”',
   ],
   ['x = ж - eta g', '1: “ж” has no place in “ж - eta g”. Names have only Latin and Greek letters'],
-  ['x = eval("1")', '1: “"” has no place in “eval("1")”. Known are + - * / and brackets'],
+  ['x = "1"', '1: “"” has no place in “"1"”. Known are + - * / and brackets'],
 ])('%j is refused: %s', (text, message) => {
   expect(problemsOf(text)).toContain(message)
 })
 
 it('names every mistake, in the order of the lines', () => {
   expect(
-    problemsOf('y = x ^ 2\n\nx = x - eta g\nz = (x').map((problem) => problem.split(':')[0]),
+    problemsOf('y = x ^ 3\n\nx = x - eta g\nz = (x').map((problem) => problem.split(':')[0]),
   ).toEqual(['1', '4'])
 })
 
@@ -192,6 +195,11 @@ it.each([
   ['capitals', 'm = 0.9 M + G\nX = X - eta m', HEAVY_BALL],
   ['a long formula', 'x = x - eta g\n  - 0.1 x', 'x = x - eta g - 0.1 x'],
   ['a program', 'x -= eta * g  # step', 'x = x - (eta g)'],
+  [
+    'norms and roots',
+    String.raw`x = x - \frac{\eta g}{\|g\|} - g ⊙ g / \sqrt{g²}`,
+    'x = x - ((eta g) / (norm(g))) - g * g / sqrt(g^2)',
+  ],
   ['powers of ten', 'x = x - 1.5·10⁻³ g', 'x = x - 1.5e-3 g'],
   [
     'an average',
@@ -223,6 +231,7 @@ it.each([
   ['x_i = x_i + Σ_j w_ij (x_j - x_i) - η g_i', 'the weighted sum over the neighbors is mix(x)'],
   ['x = x - eta g\nd = x^t - x^{t+1}', 'x_before is x one step ago'],
   ['x^{t+1} = x^{t-3} - eta g', 'x_before is x one step ago'],
+  ['x = x - beta^t g\nbeta = 0.9', 'the powers are v^2 and 1 - beta^t'],
   ['for k = 1..K\n  x = x - eta g', 'leave out “for” and “end”'],
 ])('guesses nothing in %j, and says what to write: %s', (text, advice) => {
   expect(problemsOf(text).join()).toContain(advice)
@@ -397,6 +406,86 @@ it('the trial of the guide’s GT-Muon rule approaches the common minimum', asyn
   for (const [x] of states[199].x) expect(x).toBeCloseTo(1 / 3.5, 1)
 })
 
+const ADAM = `m = beta1 m + (1 - beta1) g
+v = beta2 v + (1 - beta2) g^2
+x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)
+beta1 = 0.9, beta2 = 0.999, epsilon = 1e-8`
+
+describe('functions of vectors', () => {
+  /** The models of one worker with three weights, of which the last has no gradient. */
+  async function descend(text: string, steps: number) {
+    const found = compileRule(text)
+    const states = await tryRule(
+      'rule' in found ? found.rule : expect.fail(JSON.stringify(found)),
+      {
+        ...trial,
+        problem: { curvature: [[1, 2, 0]], minimizer: [[0, 2, 0]] },
+        initial: [3, 0, 1],
+        matrices: [[[1]]],
+        steps,
+        learningRate: new Array<number>(steps).fill(0.1),
+      },
+    )
+    return states[steps - 1].x[0]
+  }
+
+  // The first gradient is (3, -4, 0).
+  it.each([
+    ['sign(g)', [1, -1, 0]],
+    ['abs(g)', [3, 4, 0]],
+    ['g / norm(g)', [0.6, -0.8, 0]],
+    ['sqrt(g g + 16)', [5, Math.sqrt(32), 4]],
+    ['(1 / g) * compress(g)^2', [3, -4, 0]],
+    ['sqrt(4) g', [6, -8, 0]],
+    ['sign(g), sign = 2', [6, -8, 0]],
+  ])('x = x - %s', async (direction, expected) => {
+    expect(await descend(`x = x - ${direction}`, 1)).toEqual(
+      [3, 0, 1].map((x, i) => expect.closeTo(x - expected[i], 6)),
+    )
+  })
+
+  it('give Adam as its paper has it', async () => {
+    let [x, m, v] = [3, 0, 0]
+    for (let t = 1; t <= 20; t++) {
+      m = 0.9 * m + 0.1 * x
+      v = 0.999 * v + 0.001 * x * x
+      x -= (0.1 * (m / (1 - 0.9 ** t))) / (Math.sqrt(v / (1 - 0.999 ** t)) + 1e-8)
+    }
+    expect((await descend(ADAM, 20))[0]).toBeCloseTo(x, 6)
+  })
+})
+
+describe('the role of a sent vector', () => {
+  const MOMENTUM = 'm = 0.9 m + 0.1 g'
+  it.each([
+    ['y = mix(y + g - g_before)', 'tracker'],
+    ['y = mix(y) + g - g_before', 'tracker'],
+    [`${MOMENTUM}, y = mix(y + m - m_before)`, 'tracker'],
+    ['m = 0.999 m + g, y = mix(y + m - m_before)', 'tracker'],
+    [`old = m, ${MOMENTUM}, y = mix(y + m - old)`, 'tracker'],
+    [`d = 0.1 (g - m), m = m + d, y = mix(y + d)`, 'tracker'],
+    ['u = g / norm(g), y = mix(y + u - u_before)', 'tracker'],
+    ['y = mix(0.9 y + g - g_before)', 'tracker'],
+    ['y = mix(0.9 y + g)', 'momentum'],
+    ['y = mix(y + g)', 'momentum'],
+    ['y = mix(g)', 'momentum'],
+    ['y = mix(0.9 y + g), y_role = tracker', 'tracker'],
+    ['y = mix(y + g - g_before), y_role = plain', 'momentum'],
+  ])('in %j is sent as %s', (lines, kind) => {
+    expect(listKinds(`${lines}\nx = mix(x) - eta y`)).toEqual(['model', kind])
+  })
+
+  it.each([
+    'x = mix((1 - 0.01 eta) x - eta g)',
+    'x = mix(x - eta sign(g))',
+    'z = x - eta g, x = z\nevery 9 steps: x = mix(z)',
+    'x = x - eta g\nevery 9 steps: x = mix(x_mean)',
+  ])('in %j is that of the model', (text) => expect(listKinds(text)).toEqual(['model']))
+
+  const listKinds = (text: string) =>
+    listProgramTransfers(getRuleProgram(text)).flatMap(({ vectors }) => vectors)
+})
+
 /**
  * What a rule says, line by line, without any thought of vectors that could be saved: one number
  * for each worker.
@@ -431,6 +520,8 @@ function plainly(text: string, steps: number): number[] {
           ? W.map((row) => row.reduce((total, w, j) => total + w * inner[j], 0))
           : inner
       }
+      case 'math':
+        return evaluate(of.operand).map(Math.abs)
       case 'sum':
         return of.parts
           .map((part) => evaluate(part.operand).map((value) => part.sign * value))
@@ -470,7 +561,7 @@ it('matches the sequential evaluation of its lines, for random rules', {
     Array.from({ length: 1 + random.integer(3) }, () => {
       const atom =
         random.integer(4) === 0 && depth < 2
-          ? `${pick(['mix', 'compress'])}(${expression(names, depth + 1)})`
+          ? `${pick(['mix', 'compress', 'mix', 'abs', '0.1 a * norm'])}(${expression(names, depth + 1)})`
           : pick(names)
       return random.integer(3) === 0 ? atom : `0.${1 + random.integer(5)} ${atom}`
     }).join(pick([' + ', ' - ']))

@@ -32,7 +32,7 @@ export function scheduleRule(rule: AnalyzedRule): Program {
     const nodes = sortTopologically(block)
     const uses = countUses(nodes, block)
     const levels = groupIntoLevels(nodes)
-    return allocateVectors({ results: block.results, levels, uses }, slots, stepsPerRound)
+    return allocateVectors({ results: block.results, levels, uses }, slots, rule)
   }
   const scheduledStep = scheduleBlock(step)
   const scheduledRound = round && scheduleBlock(round)

@@ -13,6 +13,7 @@
 import { readNumber } from '../text/typed-number.ts'
 import { normalizeLines } from './normalize.ts'
 import { ASSIGNMENT_SEPARATOR } from './time-indices.ts'
+import { greekLetterNames } from './unicode.ts'
 import { isFragmented } from './web-copies.ts'
 
 /** A mistake in a rule, in words for the person who typed it. */
@@ -33,7 +34,11 @@ export class RuleError extends Error {
 }
 
 const functionNames = ['mix', 'average', 'compress', 'grad'] as const
+/** These take numbers too. A rule may assign such a name, which is then no function. */
+const mathFunctionNames = ['sign', 'sqrt', 'abs', 'norm'] as const
+type MathFunctionName = (typeof mathFunctionNames)[number]
 type FunctionName = (typeof functionNames)[number] | 'muon'
+const allFunctionNames = [...functionNames, 'senderAverage', 'muon', ...mathFunctionNames]
 
 /**
  * The suffixes that select another value of a name: one step ago, when the round began, or the mean
@@ -48,6 +53,9 @@ export type Expression =
   | { kind: 'name'; name: string; moment?: MomentName }
   /** With `overSenders`, an average takes each entry over only the workers that sent it. */
   | { kind: 'call'; name: FunctionName; operand: Expression; overSenders?: true }
+  | { kind: 'math'; name: MathFunctionName; operand: Expression }
+  /** a number to the power of the step, as in Adam's 1 - beta^t */
+  | { kind: 'power of t'; operand: Expression }
   /** each part with its sign */
   | { kind: 'sum'; parts: { sign: 1 | -1; operand: Expression }[] }
   /** factors, and what the product is divided by */
@@ -95,6 +103,9 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
       rule,
       problems: [{ line: MAX_LINES + 1, message: `a rule has at most ${MAX_LINES} lines` }],
     }
+  const assignedNames = new Set(lines.join('\n').match(/[A-Za-z]+(?=(?:_i)?\s*[-+*/]?=)/g))
+  const parse = (expression: string, line: number) =>
+    new ExpressionParser(expression, line, assignedNames).parseAll()
   let indentationOfRound = Number.POSITIVE_INFINITY
   lines.forEach((content, i) => {
     const line = i + 1
@@ -111,8 +122,8 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
         indentationOfRound = indentation
         rule.round = {
           line,
-          interval: new ExpressionParser(interval, line).parseAll(),
-          lines: parseAssignments(rest, line),
+          interval: parse(interval, line),
+          lines: parseAssignments(rest, line, parse),
         }
       } else if (/^\s*every\b/i.test(content))
         throw new RuleError(
@@ -125,8 +136,8 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
           'leave out “for” and “end”, “if” and the like: every step does these lines. What happens once in K steps stands after “every K steps:”',
         )
       else if (rule.round && indentation > indentationOfRound)
-        rule.round.lines.push(...parseAssignments(content, line))
-      else rule.steps.push(...parseAssignments(content, line))
+        rule.round.lines.push(...parseAssignments(content, line, parse))
+      else rule.steps.push(...parseAssignments(content, line, parse))
     } catch (error) {
       if (!(error instanceof RuleError)) throw error
       problems.push({ line, message: error.message })
@@ -136,7 +147,11 @@ export function parseRule(text: string): { rule: ParsedRule; problems: RuleProbl
 }
 
 /** The assignments of a line, which commas separate. */
-const parseAssignments = (text: string, line: number): Assignment[] =>
+const parseAssignments = (
+  text: string,
+  line: number,
+  parse: (expression: string, line: number) => Expression,
+): Assignment[] =>
   text
     .split(ASSIGNMENT_SEPARATOR)
     .filter((part) => part.trim() !== '')
@@ -147,7 +162,7 @@ const parseAssignments = (text: string, line: number): Assignment[] =>
           line,
           `write one “=” between a name and its new value, as in x = x - eta g; got ${quoteExcerpt(part)}`,
         )
-      const target = new ExpressionParser(sides[0], line).parseAll()
+      const target = parse(sides[0], line)
       if (target.kind !== 'name')
         throw new RuleError(
           line,
@@ -158,7 +173,7 @@ const parseAssignments = (text: string, line: number): Assignment[] =>
           line,
           `“${target.name}_${target.moment}” follows from “${target.name}”, and cannot be set by itself`,
         )
-      return { line, name: target.name, value: new ExpressionParser(sides[1], line).parseAll() }
+      return { line, name: target.name, value: parse(sides[1], line) }
     })
 
 /** Expands a compound assignment: x -= eta g becomes x = x - (eta g). */
@@ -174,7 +189,7 @@ const MAX_BRACKET_DEPTH = 50
 
 /** Advice for signs that the notation does not have. */
 const adviceBySign = new Map([
-  ['^', '; powers are written as products, and x_before is x one step ago'],
+  ['^', '; the powers are v^2 and 1 - beta^t, and x_before is x one step ago'],
   [')', '; it closes no bracket'],
   ['Σ', '; the weighted sum over the neighbors is mix(x)'],
   ['∑', '; the weighted sum over the neighbors is mix(x)'],
@@ -197,6 +212,7 @@ class ExpressionParser {
   constructor(
     private readonly text: string,
     private readonly line: number,
+    private readonly assignedNames: ReadonlySet<string>,
   ) {
     for (const [, number, name, sign] of text.matchAll(TOKEN_PATTERN)) {
       if (number !== undefined) this.tokens.push({ kind: 'number', text: number })
@@ -236,7 +252,7 @@ class ExpressionParser {
 
   /** Adjacent factors are multiplied, as on paper. */
   private parseProduct(): Expression {
-    const parts = [{ isDivisor: false, operand: this.parseFactor() }]
+    const parts = [{ isDivisor: false, operand: this.parsePower() }]
     while (this.nextToken) {
       const hasStar = this.accept('*')
       const isDivisor = !hasStar && this.accept('/')
@@ -249,7 +265,7 @@ class ExpressionParser {
         parts.length === 2 && parts.every(({ operand }) => operand.kind === 'number')
       if (!hasStar && !isDivisor && parts.at(-1)?.isDivisor && !followsNumericFraction)
         this.fail('after “/”, put brackets around all that you divide by, as in a / (K eta)')
-      parts.push({ isDivisor, operand: this.parseFactor() })
+      parts.push({ isDivisor, operand: this.parsePower() })
     }
     return parts.length === 1 ? parts[0].operand : { kind: 'product', parts }
   }
@@ -270,6 +286,24 @@ class ExpressionParser {
       this.fail(
         `“${rest}” can be the number of an equation, or a factor: leave it out, or write the factor first`,
       )
+  }
+
+  /** Papers also write the time as a superscript, so ^t is a power only in 1 - beta^t. */
+  private parsePower(): Expression {
+    const readTokens = (start: number, count: number) =>
+      this.tokens
+        .slice(Math.max(0, start), start + count)
+        .map(({ text }) => text)
+        .join('')
+    const followsOneMinus = readTokens(this.position - 2, 2) === '1-'
+    const operand = this.parseFactor()
+    const superscript = readTokens(this.position, 4)
+    if (superscript !== '^{2}' && !(superscript === '^{t}' && followsOneMinus)) return operand
+    this.position += 4
+    const factor = { isDivisor: false, operand }
+    return superscript === '^{2}'
+      ? { kind: 'product', parts: [factor, factor] }
+      : { kind: 'power of t', operand }
   }
 
   private parseFactor(): Expression {
@@ -294,9 +328,19 @@ class ExpressionParser {
     if (token.text === 'senderAverage' && this.nextToken?.text === '(')
       return { kind: 'call', name: 'average', operand: this.parseFactor(), overSenders: true }
     const name = functionNames.find((candidate) => candidate === token.text)
-    if (!name) return parseName(token.text)
+    if (!name) return this.parseNameOrMath(token.text)
     if (this.nextToken?.text !== '(') this.fail(`“${name}” needs brackets: ${name}(x)`)
     return { kind: 'call', name, operand: this.parseFactor() }
+  }
+
+  private parseNameOrMath(word: string): Expression {
+    if (this.nextToken?.text !== '(' || this.assignedNames.has(word)) return parseName(word)
+    const name = mathFunctionNames.find((candidate) => candidate === word.toLowerCase())
+    if (name) return { kind: 'math', name, operand: this.parseFactor() }
+    // Single and Greek letters before a bracket are factors, whose value may only be missing.
+    if (/^[A-Za-z]{2,}$/.test(word) && !greekLetterNames.includes(word.toLowerCase()))
+      this.fail(`there is no function “${word}”; allowed: ${allFunctionNames.join(', ')}`)
+    return parseName(word)
   }
 
   private parseNumber(typed: string): Expression {

@@ -108,7 +108,7 @@ class Typesetter {
     for (let previousNameCount = -1; previousNameCount !== vectors.size + perWorkerNames.size;) {
       previousNameCount = vectors.size + perWorkerNames.size
       for (const { name, value } of lines) {
-        if (mentions(value, vectors, () => true)) vectors.add(name)
+        if (!name.endsWith('_role') && mentions(value, vectors, () => true)) vectors.add(name)
         // An average is the same on all workers, while gossip and gradients differ. Compression and
         // Muon depend on their argument.
         const differsByWorker = (call: string) =>
@@ -154,6 +154,17 @@ class Typesetter {
           ? String.raw`\textstyle\sum_j \tfrac{n_j}{n}\, ${inner}`
           : String.raw`\tfrac{1}{\workers} \textstyle\sum_j ${inner}`
       }
+      case 'math': {
+        const inner = this.typesetExpression(expression.operand, index)
+        return {
+          sign: String.raw`\text{sign}(${inner})`,
+          sqrt: String.raw`\sqrt{${inner}}`,
+          abs: `|${inner}|`,
+          norm: String.raw`\lVert ${inner} \rVert`,
+        }[expression.name]
+      }
+      case 'power of t':
+        return `{${this.typesetExpression(expression.operand, index)}}^t`
       case 'sum':
         return expression.parts
           .map(({ sign, operand }, i) => {
@@ -204,6 +215,7 @@ const hasExchange = (expression: Expression): boolean => {
     return (
       expression.name === 'mix' || expression.name === 'average' || hasExchange(expression.operand)
     )
+  if ('operand' in expression) return hasExchange(expression.operand)
   return 'parts' in expression && expression.parts.some(({ operand }) => hasExchange(operand))
 }
 
@@ -220,5 +232,6 @@ function mentions(
   if (expression.kind === 'number') return false
   if (expression.kind === 'call')
     return decideForCall(expression.name) ?? mentions(expression.operand, names, decideForCall)
+  if ('operand' in expression) return mentions(expression.operand, names, decideForCall)
   return expression.parts.some(({ operand }) => mentions(operand, names, decideForCall))
 }

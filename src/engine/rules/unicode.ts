@@ -37,7 +37,7 @@ const suffixByAccent = new Map([
 ])
 
 const symbolReplacements: readonly [RegExp, string][] = [
-  [/[·⋅∙•∗×]/g, '*'],
+  [/[·⋅∙•∗×⊙]/g, '*'],
   [/[⁄∕÷]/g, '/'],
   [/[←⟵⇐≔]|:=|<-/g, '='],
   [/[‘’′]/g, "'"],

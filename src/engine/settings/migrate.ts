@@ -328,7 +328,13 @@ function differsFromTrainer10(run: RunConfig): boolean {
   // These schedules changed only between epochs, however few the run had.
   const hadCoarseSchedule =
     ['cosine', 'step'].includes(run.schedule) && !changesBetweenEpochs(run, countStepsPerEpoch(run))
-  return hadCoarseSchedule || (averagesScalars && getAttackFactor(run, run.workers - 1) !== 1)
+  // How a typed rule was compressed depended on its spelling.
+  const isCompressedRule = run.algorithm.id === 'own-rule' && run.compressUpdates
+  return (
+    hadCoarseSchedule ||
+    isCompressedRule ||
+    (averagesScalars && getAttackFactor(run, run.workers - 1) !== 1)
+  )
 }
 
 /** Up to trainer 9, these parts computed in float64, or in another order. */

@@ -16,8 +16,9 @@ import type { ValueBits } from '../compression/quantizer.ts'
 import { getVectorShape, type VectorShape } from '../compression/types.ts'
 import { getSharedPart, withGroups } from '../models/groups.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
-import { buildGraph } from '../topology/graphs.ts'
+import { buildGraph, isTimeVarying } from '../topology/graphs.ts'
 import { resolveTopology } from '../topology/own-graph.ts'
+import { usesClientSampling } from './fields/clients.ts'
 import type { RunConfig } from './fields/index.ts'
 import { buildBaseModel } from './fields/model.ts'
 
@@ -61,37 +62,84 @@ export function createUploadPredictor(run: RunConfig): (steps: number) => number
     onceBytes + sum(costs.map(({ period, bytes }) => Math.floor(steps / period) * bytes))
 }
 
+/** A vector of a transfer, with the arrays as which it travels. */
+interface SentVector {
+  name?: string
+  role: string
+  scheme: string
+  arrays: Omit<SentArray, 'shape'>[]
+}
+
+function listSentVectors(
+  run: RunConfig,
+  definition: AlgorithmDefinition,
+  { method, vectors, names, messages, isReset }: Transfer,
+): SentVector[] {
+  const compressor = isReset ? resolveResetCompressor(run) : run.compressor
+  const message = { compressor, bits: run.valueBits }
+  const signs = { compressor: { id: 'identity' }, bits: 1 } as const
+  const isCompressed =
+    run.compressUpdates && (method === 'mix' || definition.partners === 'everybody')
+  const chooseScheme = (kind: VectorKind): Pick<SentVector, 'scheme' | 'arrays'> => {
+    if (!isCompressed) return { scheme: 'dense', arrays: [{ bits: run.float16 ? 16 : 32 }] }
+    const hasCopies = method === 'mix' && (kind !== 'tracker' || isTimeVarying(run.topology))
+    const scheme = hasCopies ? 'public copies' : 'error feedback'
+    if (kind !== 'model' || method !== 'mix' || !gossipsModelSigns(definition, run))
+      return { scheme, arrays: compressor.id === 'low-rank' ? [message, signs] : [message] }
+    const period = vectors.includes('tracker') ? getModelPeriod(run) : 1
+    return { scheme, arrays: [{ ...signs, period }] }
+  }
+  const ownMessage = { role: 'message', scheme: 'compressed by the algorithm', arrays: [message] }
+  return [
+    ...new Array<SentVector>(messages).fill(ownMessage),
+    ...vectors.map((kind, i) => ({
+      name: names?.[i],
+      role: kind === 'model' || kind === 'tracker' ? kind : 'plain',
+      ...chooseScheme(kind),
+    })),
+  ]
+}
+
+/** Returns a line for each vector that a worker sends, with its role, bits and scheme. */
+export function describeSentVectors(run: RunConfig): string[] {
+  const definition = findAlgorithm(run.algorithm) as AlgorithmDefinition
+  const describeArray = ({ compressor, bits }: SentVector['arrays'][number]) => {
+    const id = compressor?.id ?? 'identity'
+    const width = hasSecureAggregation(run) ? 64 : ({ byte: 8, sign: 1 }[id as string] ?? bits)
+    if (id === 'low-rank') return id
+    return `${width} bit${width === 1 ? '' : 's'}${id === 'identity' ? '' : ` with ${id}`}`
+  }
+  return listTransfers(definition, run.algorithm).flatMap((transfer) =>
+    listSentVectors(run, definition, transfer).map(
+      ({ name = 'a vector', role, scheme, arrays }) => {
+        const period = transfer.period * (arrays[0].period ?? 1)
+        const when = usesClientSampling(run) ? 'round' : period === 1 ? 'step' : `${period} steps`
+        const verb = transfer.method === 'mix' ? 'mixes' : 'averages'
+        return `${verb} ${name} every ${when}: role ${role}, ${arrays.map(describeArray).join(' and ')}, ${scheme}`
+      },
+    ),
+  )
+}
+
 /** Lists the frames of a transfer, each with its arrays. `state` is BatchNorm's statistics. */
 function listFrames(
   run: RunConfig,
   definition: AlgorithmDefinition,
-  { method, vectors, messages, isReset }: Transfer,
+  transfer: Transfer,
   shape: SentArray['shape'],
   state: SentArray,
 ): SentArray[][] {
-  const compressor = isReset ? resolveResetCompressor(run) : run.compressor
-  const message: SentArray = { shape, compressor, bits: run.valueBits }
-  const isCompressed =
-    run.compressUpdates && (method === 'mix' || definition.partners === 'everybody')
-  const sendsSigns = method === 'mix' && gossipsModelSigns(definition, run)
-  const isLowRank = compressor.id === 'low-rank'
-  const signs: SentArray = { shape, compressor: { id: 'identity' }, bits: 1 }
-  const listArrays = (kind: VectorKind): SentArray[] => {
-    if (kind !== 'model' || !sendsSigns) return isLowRank ? [message, signs] : [message]
-    return [{ ...signs, period: vectors.includes('tracker') ? getModelPeriod(run) : 1 }]
-  }
-  const compressed = [
-    ...new Array<SentArray>(messages).fill(message),
-    ...(isCompressed ? vectors : []).flatMap(listArrays),
-  ]
-  const dense = (isCompressed ? [] : vectors).map(
-    (): SentArray => ({ shape, bits: run.float16 ? 16 : 32 }),
-  )
+  const arrays = listSentVectors(run, definition, transfer)
+    .flatMap((vector) => vector.arrays)
+    .map((array) => ({ ...array, shape }))
+  const compressed = arrays.filter(({ compressor }) => compressor)
+  const dense: SentArray[] = arrays.filter(({ compressor }) => !compressor)
+  const { method, vectors } = transfer
   // The state travels with a dense model. Otherwise it is sent alone, unless it is calibrated.
   const hasState = state.shape.size > 0
   const hasModel = vectors.includes('model')
   const needsState = hasModel || (definition.commonModel && getEffectiveOptimizer(run).id !== 'sgd')
-  const sendsState = (hasModel && !isCompressed) || (needsState && run.calibrationImages === 0)
+  const sendsState = (hasModel && dense.length > 0) || (needsState && run.calibrationImages === 0)
   if (hasState && sendsState) dense.push(state)
   const compressedFrames = method === 'mix' ? [compressed] : compressed.map((array) => [array])
   return [dense, ...compressedFrames].filter((arrays) => arrays.length > 0)

@@ -9,6 +9,7 @@ import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import { createLocalStep, createMuonConfig } from '../../optimizers/index.ts'
 import { beginsAsModel, evaluateFactor, MODEL_SLOT, type StepScalars } from '../../rules/analyze.ts'
+import { elementwiseFormulas, fillFormula } from '../../rules/elementwise.ts'
 import type { Operation, Program, Source } from '../../rules/program.ts'
 import type {
   Algorithm,
@@ -62,6 +63,7 @@ export function createRuleAlgorithm(program: Program, parts: AlgorithmParts): Al
   )
   while (vectors.length < program.vectorCount) vectors.push(memory.scratch())
   const messages: Message[] = []
+  let norm: Vector | undefined
   /**
    * `before` is the learning rate of the last step. `sum` and `steps` give the mean rate of the
    * current round.
@@ -98,6 +100,16 @@ export function createRuleAlgorithm(program: Program, parts: AlgorithmParts): Al
           if (operand.storage === 'message')
             vector.addMessage(evaluateFactor(factor, scalars), messages[operand.index])
           else vector.add(evaluateFactor(factor, scalars), resolveVector(operand))
+        return gradient
+      }
+      case 'elementwise': {
+        const target = vectors[operation.into]
+        const operands = operation.operands.map(resolveVector)
+        if (operation.operation === 'ones') target.assign(fillFormula, 1)
+        else if (operation.operation === 'norm') {
+          norm ??= memory.space.keep(memory.space.allocate(1))
+          target.assign(fillFormula, operands[0].reduce('norm', norm))
+        } else target.assign(elementwiseFormulas[operation.operation], ...operands)
         return gradient
       }
       case 'compress':
@@ -194,6 +206,9 @@ export function listProgramTransfers({ step, round, stepsPerRound }: Program): T
         method: exchange.method,
         period,
         vectors: assignKinds(exchange).map(({ kind }) => kind),
+        names: assignKinds(exchange).map(
+          ({ index }) => exchange.names[exchange.vectors.indexOf(index)],
+        ),
         messages: exchange.messages.length,
       }))
   return [...listIn(step, 1), ...listIn(round, stepsPerRound)]

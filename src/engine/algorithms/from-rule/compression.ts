@@ -60,8 +60,10 @@ function trackLocalVectors(operation: Operation, localVectors: Set<number>): voi
     for (const index of operation.vectors) localVectors.delete(index)
   if (operation.kind === 'optimize' && localVectors.has(operation.direction))
     localVectors.add(operation.model)
-  if (operation.kind !== 'combine') return
+  if (operation.kind !== 'combine' && operation.kind !== 'elementwise') return
   const isLocal = (source: Source) => source.storage !== 'vector' || localVectors.has(source.index)
-  if (operation.terms.some(({ operand }) => isLocal(operand))) localVectors.add(operation.into)
-  else if (operation.selfFactor === undefined) localVectors.delete(operation.into)
+  const sources =
+    'terms' in operation ? operation.terms.map(({ operand }) => operand) : operation.operands
+  if (sources.some(isLocal)) localVectors.add(operation.into)
+  else if (!('selfFactor' in operation)) localVectors.delete(operation.into)
 }
