@@ -49,6 +49,16 @@ test('tabs compare top-k with a budget and a target, and follow a typed GT-Muon'
     await expect(page.getByText('model kept')).toHaveCount(4)
   })
 
+  await test.step('a typed Adam-like tracker loses a worker as its simulation does', async () => {
+    const rule = `y = mix(y + g - g_before), v = 0.9 v + 0.1 y^2
+      x = mix(x - eta y / (sqrt(v) + 0.1 norm(y)))`
+    const losing = { algorithm: { id: 'own-rule', rule }, steps: 8, removeWorkerAt: 3 }
+    const simulated = await train(losing, true)
+    const inTabs = await train(losing)
+    expect(inTabs?.workers.at(-1)?.steps).toBe(3)
+    expect(inTabs?.parametersSha256).toBe(simulated?.parametersSha256)
+  })
+
   await test.step('a typed GT-Muon ends with the model of the built-in one', async () => {
     const quantized = { steps: 8, valueBits: 4 } as const
     const builtIn = await train({ ...quantized, algorithm: { id: 'gt-muon' } })

@@ -597,6 +597,7 @@ export {
   type PrivacyBudget,
 } from './trainer/privacy-budget.ts'
 export { keepOnlyModel } from './trainer/saving.ts'
+export { findRemovalStep, WorkerRemoved } from './trainer/removal.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export {
   lacksLocalResults,

@@ -212,7 +212,7 @@ export interface SchemaSettings {
   compressDownlink?: boolean
   /** How far compressed gossip moves a model toward its neighbors’ public copies. The less is sent, the smaller it must be; 0: chosen by the compressor’s ratio; 0 to 1 */
   consensusStepSize?: number
-  /** How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only) */
+  /** How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only). A budget of megabytes takes the one that buys the most steps */
   aggregation?: 'all-gather' | 'server' | 'ring'
   /** Send dense vectors as 16-bit values instead of 32-bit: half the bytes, slightly rounded */
   float16?: boolean
@@ -232,6 +232,8 @@ export interface SchemaSettings {
   participation?: number
   /** How many times as fast the fastest worker is as the slowest; who is how fast is drawn from the seed. In federated algorithms, the slower ones take fewer local steps in each round; 1 to 100 */
   speedRatio?: number
+  /** Fault injection: the last worker leaves for good after the round that has this step, and the others go on. Unlike a closed tab, this can be repeated bitwise; 0: nobody leaves; 0 to 1,000,000 */
+  removeWorkerAt?: number
   /** Number of workers; in a room, one for each tab; 1 to 128 */
   workers?: number
   /** Cross-device federated learning: number of clients among which the images are divided, such as phones, of which a few are sampled in each round. The workers simulate them; 0: every worker is a client itself; 0 to 100,000 */
@@ -303,7 +305,7 @@ export interface SchemaSettings {
   optimizerMatrixBeta?: number
   /** Learning rate of matrices, as a multiple of that of the other weights; above 0, at most 100 */
   optimizerMatrixRate?: number
-  /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its learning rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
+  /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, or with every step in a run of fewer than 2 (cosine) or 4 (step). triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'
   /** Epochs at the start over which the learning rate rises linearly; 0 to 1,000 */
   warmupEpochs?: number

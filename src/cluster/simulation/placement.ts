@@ -137,7 +137,10 @@ export async function placeSimulation(
 
 /** Returns among how many threads the workers of a simulation on the CPU are divided. */
 export const countUsefulThreads = (config: RunConfig, hasLinks: boolean, maxThreads: number) =>
-  Math.min(countCpuThreads(config, { kind: 'simulated', hasLinks }, maxThreads), config.workers)
+  // Only a simulation in one thread can change its roster.
+  config.removeWorkerAt > 0
+    ? 1
+    : Math.min(countCpuThreads(config, { kind: 'simulated', hasLinks }, maxThreads), config.workers)
 
 const needsDatasetFiles = (config: RunConfig) =>
   /** The built-in data set is generated, and has no files. */

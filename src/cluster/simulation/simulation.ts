@@ -9,6 +9,7 @@
 
 import {
   type Backend,
+  findRemovalStep,
   findRoundEnd,
   findUserData,
   getModality,
@@ -16,6 +17,7 @@ import {
   isPersonalized,
   isWgsl,
   type RunConfig,
+  WorkerRemoved,
   yieldToMessages,
 } from '../../engine/index.ts'
 import {
@@ -45,6 +47,8 @@ import { runToSummary, type SimulationResult } from './whole-run.ts'
  * sent to the UI.
  */
 const MAX_SHOWN_PARAMETERS = 4_000_000
+
+const toPeerId = (rank: number) => `worker-${rank}`
 
 const IMPLAUSIBLE_MESSAGE =
   'A message was far larger than usual, or not finite. From now on, each is checked before it is added, which is slower.'
@@ -120,7 +124,7 @@ class SingleThreadSimulation implements LocalSimulation {
     // A rank has a message port if its worker runs in another thread. `links` describes the
     // simulated network. Only if it is given do the workers measure simulated time.
     const { config, links, ports = [] } = options
-    const members = Array.from({ length: config.workers }, (_, rank) => `worker-${rank}`)
+    const members = Array.from({ length: config.workers }, (_, rank) => toPeerId(rank))
     this.roster = { number: 1, members }
     this.ranks = [...members.keys()].filter((rank) => !ports[rank])
     const localPeers = this.ranks.map((rank) => members[rank])
@@ -161,15 +165,18 @@ class SingleThreadSimulation implements LocalSimulation {
   private async createWorker(rank: number, index: number, data: RunData): Promise<RunWorker> {
     const { run, config, backend, links, onEvent, onInsight, onPaused, onProgress } = this.options
     const simulatesTime = Boolean(links)
-    const selfId = this.roster.members[rank]
+    const selfId = toPeerId(rank)
     const clock = this.network.clock(selfId)
     const savedState = await readSavedWorker(this.options.saved, rank)
     if (savedState?.clock) clock.restore(savedState.clock)
+    if (rank === 0 && savedState && savedState.steps > findRemovalStep(config))
+      this.dropLastMember()
     return createRunWorker({
       run,
       config,
       self: selfId,
-      roster: this.roster,
+      worker: rank,
+      roster: this.roster.members.includes(selfId) ? this.roster : { number: 1, members: [selfId] },
       from: savedState,
       transport: this.network.transport(selfId),
       isSimulated: true,
@@ -188,7 +195,7 @@ class SingleThreadSimulation implements LocalSimulation {
         (this.options.askForRoster ?? this.renewRoster)(`worker ${rank}: ${message}`),
       onPaused: (step) => {
         this.pausedIndices.add(index)
-        if (this.pausedIndices.size < this.workers.length) return
+        if (this.pausedIndices.size < this.members.length) return
         this.wakeSaveWaiters()
         onPaused?.(step)
       },
@@ -208,7 +215,27 @@ class SingleThreadSimulation implements LocalSimulation {
 
   renewRoster = (message: string): void => {
     this.roster = { ...this.roster, number: this.roster.number + 1 }
-    for (const worker of this.workers) worker.changeRoster(this.roster, message)
+    for (const worker of this.members) worker.changeRoster(this.roster, message)
+  }
+
+  /** The workers that train. One that `removeWorkerAt` has removed is only saved with them. */
+  private get members(): RunWorker[] {
+    return this.workers.slice(0, this.roster.members.length)
+  }
+
+  private dropLastMember(): void {
+    this.roster = { ...this.roster, members: this.roster.members.slice(0, -1) }
+  }
+
+  private async runWorker(worker: RunWorker): Promise<boolean> {
+    try {
+      return await worker.run()
+    } catch (error) {
+      if (!(error instanceof WorkerRemoved)) throw error
+      this.dropLastMember()
+      this.renewRoster(`worker ${this.roster.members.length}: ${error.message}`)
+      return true
+    }
   }
 
   /** The first worker's facts, but with the class counts of all workers' shards. */
@@ -219,7 +246,7 @@ class SingleThreadSimulation implements LocalSimulation {
   async run(): Promise<boolean> {
     this.isTraining = true
     try {
-      const finished = await Promise.all(this.workers.map((worker) => worker.run()))
+      const finished = await Promise.all(this.members.map((worker) => this.runWorker(worker)))
       if (this.failure) throw this.failure
       return finished.every(Boolean)
     } catch (error) {
@@ -249,7 +276,7 @@ class SingleThreadSimulation implements LocalSimulation {
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
     const wasTraining = this.isTraining
-    while (this.isTraining && this.pausedIndices.size < this.workers.length)
+    while (this.isTraining && this.pausedIndices.size < this.members.length)
       await new Promise<void>((resolve) => this.saveWaiters.push(resolve))
     if (wasTraining && !this.isTraining)
       throw new Error('the run was over before all workers waited')
@@ -272,7 +299,7 @@ class SingleThreadSimulation implements LocalSimulation {
   }
 
   private listClocks(): SimulatedClock[] {
-    return this.ranks.map((rank) => this.network.clock(this.roster.members[rank]))
+    return this.ranks.map((rank) => this.network.clock(toPeerId(rank)))
   }
 
   private wakeSaveWaiters(): void {

@@ -121,7 +121,7 @@ async function agreeOnStep(
 }
 
 /** An all-gather, done as an average in which each worker fills only the entry of its own rank. */
-async function gatherIntegers(
+export async function gatherIntegers(
   communicator: Communicator,
   ownValues: number[],
 ): Promise<number[][]> {

@@ -14,6 +14,7 @@ import { runInterruptibly } from './interruptions.ts'
 import { settleInRoster } from './membership.ts'
 import { isFinalEvaluation } from './metrics.ts'
 import { PauseGate } from './pausing.ts'
+import { Removal } from './removal.ts'
 import { saveWorker } from './saving.ts'
 import { beginSnapshotIfDue, recordStep, reportSteps } from './step-reports.ts'
 import type { TrainerOptions } from './trainer-options.ts'
@@ -23,10 +24,12 @@ import type { WorkerState } from './worker-state.ts'
 export class Trainer {
   private readonly parts: TrainerParts
   private readonly pauseGate: PauseGate
+  private readonly removal: Removal
 
   constructor(private readonly options: TrainerOptions) {
     this.parts = createTrainerParts(options)
     this.pauseGate = new PauseGate(this.parts)
+    this.removal = new Removal(this.parts)
   }
 
   /** Trains to the end of the run. Resolves with false if it was stopped before. */
@@ -36,6 +39,7 @@ export class Trainer {
     counters.start()
     while (progress.step < config.steps && !progress.hasReachedTarget) {
       await this.pauseGate.waitForNextStep()
+      await this.removal.waitIfDue()
       if (progress.isStopped) {
         await losses.report()
         return false
@@ -48,6 +52,7 @@ export class Trainer {
       if (outcome === 'interrupted') await settleInRoster(this.parts)
       else if (outcome && progress.hasReachedTarget) return this.reportEnd(outcome)
     }
+    await this.removal.waitIfDue()
     return this.finish()
   }
 
@@ -150,6 +155,7 @@ export class Trainer {
   /** Wakes a paused worker, because all must settle in a new roster. */
   onRosterChange(): void {
     this.pauseGate.wake()
+    this.removal.wake()
   }
 
   /**
@@ -164,6 +170,7 @@ export class Trainer {
   stop(): void {
     this.parts.progress.isStopped = true
     this.pauseGate.wake()
+    this.removal.wake()
   }
 
   dispose(): void {

@@ -9,6 +9,7 @@
 import { canCompressDownlink } from '../../algorithms/compressed/updates.ts'
 import { stepsPerRound } from '../../algorithms/index.ts'
 import { hasUnevenShards } from '../../modalities/index.ts'
+import { hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
 import { isTimeVarying, twoWayTopologies } from '../../topology/graphs.ts'
 import { findOwnGraph } from '../../topology/own-graph.ts'
 import { usesClientSampling } from '../fields/clients.ts'
@@ -251,6 +252,18 @@ export const communicationConstraints: Constraint[] = [
       )
     },
   ),
+  dropStrictlyIf(
+    'removeWorkerAt',
+    (run) => usesClientSampling(run) && 'the other workers would take over its clients',
+  ),
+  refuseIf('removeWorkerAt', (run) => {
+    const minWorkers = 1 + (hasSecureAggregation(run) ? MIN_SECURE_AGGREGATION_WORKERS : 1)
+    return (
+      run.removeWorkerAt > 0 &&
+      run.workers < minWorkers &&
+      `allowed: 0, because too few would be left. It takes ${run.formatName('workers')} ${minWorkers} or more`
+    )
+  }),
   refuseIf('speedRatio', (run) => {
     if (run.speedRatio === 1) return null
     if (!run.algorithmDefinition.samplesWorkers)

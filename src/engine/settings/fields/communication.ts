@@ -90,6 +90,13 @@ export const communicationSettings = {
     help: 'How many times as fast the fastest worker is as the slowest; who is how fast is drawn from the seed. In federated algorithms, the slower ones take fewer local steps in each round',
     label: 'Fastest to slowest worker',
   },
+  removeWorkerAt: {
+    schema: z.int().min(0).max(1_000_000).meta({ period: 'steps' }).default(0),
+    help: 'Fault injection: the last worker leaves for good after the round that has this step, and the others go on. Unlike a closed tab, this can be repeated bitwise; 0: nobody leaves',
+    label: 'Remove a worker at',
+    unit: 'steps',
+    synonyms: 'dropout churn failure crash',
+  },
   workers: {
     schema: z.int().min(1).max(MAX_WORKERS).default(4),
     help: 'Number of workers; in a room, one for each tab',
