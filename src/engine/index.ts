@@ -596,8 +596,8 @@ export {
   hasPublicNoise,
   type PrivacyBudget,
 } from './trainer/privacy-budget.ts'
+export { countFinishingWorkers, findRemovalStep, WorkerRemoved } from './trainer/removal.ts'
 export { keepOnlyModel } from './trainer/saving.ts'
-export { findRemovalStep, WorkerRemoved } from './trainer/removal.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export {
   lacksLocalResults,

@@ -10,6 +10,7 @@ import {
   computeProduct,
   copyToLayout,
   findContentSplit,
+  findRemovalStep,
   findUserData,
   hasDpOnOwnData,
   hasGroups,
@@ -100,8 +101,9 @@ export async function averageStates(
   config: RunConfig,
   workers: SavedWorkers,
 ): Promise<{ own: Float32Array; averaged: Float32Array }> {
-  const count = countWorkers(config, workers)
   const first = (await readSavedWorker(workers, 0)) as SimulatedWorkerState
+  // A worker that the settings have removed is saved too, with its old model.
+  const count = countWorkers(config, workers) - Number(first.steps > findRemovalStep(config))
   const readShared = ({ algorithm, modelState }: SimulatedWorkerState) =>
     joinWeights(algorithm.vectors[MODEL_VECTOR_NAME], modelState)
   const mean = new Float32Array(readShared(first).length)

@@ -19,6 +19,10 @@ export const findRemovalStep = (config: RunConfig): number =>
     ? Math.min(findRoundEnd(config, config.removeWorkerAt), config.steps)
     : Number.POSITIVE_INFINITY
 
+/** Returns how many workers of a simulation finish it, if it ends after so many steps. */
+export const countFinishingWorkers = (config: RunConfig, steps: number): number =>
+  config.workers - Number(steps >= findRemovalStep(config))
+
 export class Removal {
   /** Whether this worker knows that the current roster lacks the removed one. */
   private isDone = false

@@ -11,7 +11,7 @@ import {
   type WorkerCommand,
   type WorkerEvent,
 } from '../../cluster/index.ts'
-import type { MetricEvent } from '../../engine/index.ts'
+import { countFinishingWorkers, type MetricEvent } from '../../engine/index.ts'
 import { EvaluationReporter } from '../evaluations.ts'
 import type { FolderRecorder } from '../folder-recorder.ts'
 import { raceWithAbort } from '../run.ts'
@@ -32,6 +32,7 @@ export class ThreadSimulation {
   private recorder?: FolderRecorder
   private thread?: StartedWorker
   private finishedCount = 0
+  private isFinished = false
   private onAnswer = (_: Answer) => {}
   private readonly failure = new AbortController()
 
@@ -85,13 +86,14 @@ export class ThreadSimulation {
       await raceWithAbort(pause, signal).catch((error) => {
         if (!recorder || !signal.aborted) throw error
       })
-      const isFinished = this.finishedCount === this.command.config.workers
+      const { isFinished } = this
       if (!needsStates) return isFinished
       const isStopped = signal.aborted && !isFinished
       if (isStopped) this.thread?.post({ type: 'runUntil', step: 0 })
       const states = (await this.ask('saved', { type: 'save' }))?.workers ?? []
       if (isStopped) evaluations.end()
-      else await evaluations.inspect(states)
+      // A worker that the settings have removed is saved too, but has stayed behind.
+      else await evaluations.inspect(states.filter(({ steps }) => steps === states[0].steps))
       const isDue = performance.now() - checkpointAtMs > MIN_CHECKPOINT_INTERVAL_MS
       if (states.length > 0 && (isFinished || isStopped || isDue)) {
         await recorder?.onSave(yieldEach(states))
@@ -141,8 +143,11 @@ export class ThreadSimulation {
       // The program's `onRow` has thrown.
       this.failure.abort(error)
     }
-    this.finishedCount += events.filter(({ type }) => type === 'finished').length
-    if (this.finishedCount === this.command.config.workers) this.onAnswer({ type: 'finished' })
+    for (const event of events)
+      if (event.type === 'finished')
+        this.isFinished =
+          ++this.finishedCount >= countFinishingWorkers(this.command.config, event.steps)
+    if (this.isFinished) this.onAnswer({ type: 'finished' })
   }
 
   private report(event: MetricEvent): void {

@@ -10,7 +10,12 @@ import {
   type SimulatedWorkerState,
   type WorkerCommand,
 } from '../../../cluster/index.ts'
-import { isOnGpu, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
+import {
+  countFinishingWorkers,
+  isOnGpu,
+  type MetricEvent,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import { takeRunLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { createSimulatedWorkers } from '../../record/cluster-view.ts'
@@ -254,7 +259,10 @@ export class SimulatedRun implements SimulationControls {
     for (const event of events) {
       // A 'view' event reports a change in which workers take part.
       if (event.type === 'view') this.updateState({ message: event.message })
-      if (event.type === 'finished' && ++this.finishedWorkerCount === state.workers.length)
+      if (
+        event.type === 'finished' &&
+        ++this.finishedWorkerCount === countFinishingWorkers(state.config, event.steps)
+      )
         this.updateState({ phase: 'finished' })
     }
   }
