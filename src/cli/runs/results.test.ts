@@ -86,7 +86,7 @@ describe('the summary', () => {
   it('has a relative communication cost with a server, and for gossip by its payload', () => {
     const withServer = {
       ...facts,
-      config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }),
+      config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' }, aggregation: 'server' }),
     }
     // (2 workers x 20 up + 30 down) / ((2 + 1) x 100 parameters x 2 steps)
     expect(summarizeRun(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)

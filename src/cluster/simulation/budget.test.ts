@@ -21,7 +21,9 @@ const train = (settings: object) =>
   simulateWithEvents(simulate, { run: 'small', config: configOf(settings), backend })
 
 /** Gives a run 100 times what 8 steps really send, and returns its share of 800 steps. */
-async function measureUsedShare(settings: object) {
+async function measureUsedShare(choices: object) {
+  const { aggregation } = configOf({ ...choices, megabytes: 100 })
+  const settings = { aggregation, ...choices }
   const { summary } = await train({ ...settings, steps: 8, evaluateEvery: 0 })
   const steps = configOf({ ...settings, megabytes: Number(summary.uploadPerWorker) / 1e4 }).steps
   return steps / 800

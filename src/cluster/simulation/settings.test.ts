@@ -119,6 +119,7 @@ const changes = parseChoices({
     graph: '0 1;1 2;2 3;2 4',
     participation: 0.6,
     speedRatio: 3,
+    removeWorkerAt: 2,
     workers: 4,
   },
   ...{

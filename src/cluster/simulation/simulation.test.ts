@@ -188,7 +188,6 @@ describe('simulate', () => {
       ]
       expect(server.summary.parametersSha256).toBe(all.summary.parametersSha256)
       expect(server.summary.sentBytes.payload).not.toBe(all.summary.sentBytes.payload)
-      expect(server.summary.relativeCommunicationCost).toBe(all.summary.relativeCommunicationCost)
     },
   )
 
@@ -202,6 +201,15 @@ describe('simulate', () => {
       Math.abs((ring.summary.accuracy?.averaged ?? 0) - (all.summary.accuracy?.averaged ?? 1)),
     ).toBeLessThan(0.1)
     expect(ring.summary.relativeCommunicationCost).toBe(1)
+  })
+
+  it('the RCC falls as the bytes do', async () => {
+    const algorithm = { id: 'dmsgd' } as const
+    const [dense, signs] = [await run({ algorithm }), await run({ algorithm, valueBits: 1 })]
+    expect(signs.summary.relativeCommunicationCost).toBeCloseTo(
+      signs.summary.sentBytes.payload / dense.summary.sentBytes.payload,
+      9,
+    )
   })
 
   it('float16 halves the bytes of dense vectors', async () => {
@@ -227,6 +235,7 @@ describe('simulate', () => {
     const { summary } = await run({
       algorithm: { id: 'fedavg', localSteps: 1 },
       participation: 0.34,
+      aggregation: 'server',
     })
     expect(summary.relativeCommunicationCost).toBe(0.5)
   })
