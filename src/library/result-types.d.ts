@@ -343,9 +343,9 @@ export type RunSummary = {
       seconds: number
     }
   }
-  /** Relative communication cost as defined in section 5 of the GMC paper: the float values to and from a parameter server, divided by the (N + 1) D T of uncompressed DMSGD, for N workers, D parameters and T steps. An index-value pair counts as two values, and a broadcast counts once. Gossip has no server, so all its payload counts, in units of 4 bytes. Null with clients, if nothing is sent, and unless the run has finished. */
+  /** Relative communication cost: the payload, divided by that of uncompressed DMSGD on the same network. With a server, it is that of section 5 of the GMC paper: the float values to and from it, divided by (N + 1) D T, for N workers, D parameters and T steps. An index-value pair counts as two values, and a broadcast counts once. Gossip is divided by the same. Null with clients, if nothing is sent, and unless the run has finished. */
   relativeCommunicationCost: null | number
-  /** The relative cost if a broadcast counts once for each worker, divided by 2 N D T. The paper's text also allows this reading. Absent for gossip, if `relativeCommunicationCost` is null, and in older files. */
+  /** The relative cost if a broadcast counts once for each worker, divided by 2 N D T. The paper's text also allows this reading. Absent without a server, if `relativeCommunicationCost` is null, and in older files. */
   relativeUnicastCost?: undefined | number
   /** The epsilon of differential privacy for one example (engine/protection/accountant.ts). Null without noise. With too little noise it is Infinity, which JSON writes as null too. */
   epsilon: null | number
@@ -432,7 +432,8 @@ export type LabAutomation = {
   pause: () => void
   resume: () => void
   stepRound: () => void
-  stop: () => void
+  /** Stops at the end of the round, for which it waits up to 10 seconds. */
+  stop: () => Promise<void>
   /** Slows this tab's worker down, or loses its messages. */
   misbehave: (faults: {
     /** Additional time for each gradient, in milliseconds. */
