@@ -8,6 +8,7 @@ import { isActive } from '../../base/state.ts'
 import { requestPersistentStorage } from '../../base/storage.ts'
 import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { findInsight, findModels, useInsight } from '../predictions/insight-store.ts'
+import { isStopPending } from '../run/stop-run.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { getArchive } from './open-archive.ts'
 import { stashRun } from './stashed-run.ts'
@@ -89,7 +90,10 @@ export function storeRunsAutomatically(): () => void {
   }
   // If the page closes before the write has finished, the run goes into localStorage instead.
   const stashUnstoredRun = () => {
+    const { run, metrics, room } = useLab.getState()
     if (unstoredRun) stashRun(unstoredRun.record, unstoredRun.metrics)
+    if (run && isActive(run) && isStopPending() && !metrics.isEmpty)
+      stashRun(toStoredRun({ ...run, phase: 'stopped' }, metrics, room, Date.now()), metrics)
   }
   window.addEventListener('pagehide', stashUnstoredRun)
   const cleanups = [

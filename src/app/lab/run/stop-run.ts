@@ -3,13 +3,14 @@
 import type { Run } from '../../../cluster/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { isActive } from '../../base/state.ts'
-import { logErrors } from '../log-errors.ts'
 import { useLab, waitForState } from '../store.ts'
 
 /** If the round takes longer than this, the run ends without it, and keeps its last checkpoint. */
 const MAX_WAIT_FOR_ROUND_MS = 10_000
 
 let pendingStop: { done: Promise<void>; hurry(): void } | null = null
+
+export const isStopPending = (): boolean => pendingStop !== null
 
 /** Resolves when no run is waiting for the end of its round to stop. */
 export const waitUntilStopped = () => Promise.allSettled([pendingStop?.done])
@@ -21,12 +22,8 @@ export function stopRun(run: Run): Promise<void> | void {
   if (shownRun?.phase !== 'running' || isEmbedded) return run.stop()
   const deadline = new AbortController()
   const timer = setTimeout(() => deadline.abort(), MAX_WAIT_FOR_ROUND_MS)
-  // With `capture`, this comes before the listener that stashes a run that has ended.
-  const stopNow = () => logErrors(() => run.stop())
-  window.addEventListener('pagehide', stopNow, { capture: true, signal: deadline.signal })
   const done = pauseAndStop(run, shownRun.id, deadline.signal).finally(() => {
     clearTimeout(timer)
-    deadline.abort()
     pendingStop = null
   })
   pendingStop = { done, hurry: () => deadline.abort() }
