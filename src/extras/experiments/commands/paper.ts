@@ -19,7 +19,7 @@ import type { RunSpeed } from '../../../engine/index.ts'
 import type { Settings } from '../figures/methods.ts'
 import { listSweepMethods } from '../figures/methods.ts'
 import { countRuns } from '../sweep/tuning.ts'
-import { formatFullTable } from '../table/text.ts'
+import { DEFAULT_TABLE_WIDTH, formatFullTable } from '../table/text.ts'
 import {
   findFilterProblem,
   matchesFilter,
@@ -212,5 +212,5 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
   const verdictText = claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`
   const heading = `${claim.statement} (${claim.paper})${verdictText}`
   const detailLines = details.map((line) => `  ${line}\n`).join('')
-  return `${formatFullTable(listSweepMethods(summary))}\n\n${heading}\n${detailLines}\n`
+  return `${formatFullTable(listSweepMethods(summary), process.stdout.columns ?? DEFAULT_TABLE_WIDTH)}\n\n${heading}\n${detailLines}\n`
 }

@@ -13,7 +13,7 @@ import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import { ConfigError } from '../../../engine/index.ts'
 import { listSweepMethods } from '../figures/methods.ts'
-import { formatFullTable } from '../table/text.ts'
+import { DEFAULT_TABLE_WIDTH, formatFullTable } from '../table/text.ts'
 import { ArtifactTransfer } from './sweep/artifact-transfer.ts'
 import { openServer } from './sweep/database.ts'
 import { describeDryRun } from './sweep/estimate.ts'
@@ -92,7 +92,9 @@ export function sweepCommand(): Command {
         resumeCommand,
         signal: createInterruptSignal(),
       })
-      process.stdout.write(`${formatFullTable(listSweepMethods(summary))}\n`)
+      process.stdout.write(
+        `${formatFullTable(listSweepMethods(summary), process.stdout.columns ?? DEFAULT_TABLE_WIDTH)}\n`,
+      )
       // 130 is the exit code of a process that Ctrl+C has ended.
       if (summary.status === 'stopped') process.exitCode = 130
     }

@@ -94,9 +94,43 @@ export function getFigureLineStyle(lineIndex: number) {
   return { color, dash: dashes[lineIndex % dashes.length], markAt }
 }
 
-/** Draws a figure. @param width in points, such as one of `figureWidths` */
-export function drawFigure({ title, x, y, lines }: LineChart, width: number): Drawing {
-  const points = lines.flatMap((line) => line.points)
+const PANEL_HEADING_HEIGHT = FONT_SIZE + 6
+
+/** Draws charts with common axes and their names above them. A page has two side by side. */
+export function drawPanels(
+  panels: readonly { name: string; chart: LineChart }[],
+  width: number,
+): Drawing {
+  if (panels.length === 1) return drawFigure(panels[0].chart, width)
+  const columnCount = width < MIN_WIDE_FIGURE_WIDTH ? 1 : 2
+  const allPoints = panels.flatMap(({ chart }) => chart.lines.flatMap(({ points }) => points))
+  const drawings = panels.map(({ chart }) => drawFigure(chart, figureWidths.column, allPoints))
+  const rowHeight = PANEL_HEADING_HEIGHT + Math.max(...drawings.map(({ height }) => height))
+  const shapes = drawings.flatMap((drawing, i): Shape[] => {
+    const left = (i % columnCount) * (width - drawing.width)
+    const top = Math.floor(i / columnCount) * rowHeight + PANEL_HEADING_HEIGHT
+    const move = ([x, y]: Point): Point => [left + x, top + y]
+    return [createText(panels[i].name, [drawing.width / 2, -3], FONT_SIZE), ...drawing.shapes].map(
+      (shape) =>
+        shape.kind === 'text'
+          ? { ...shape, at: move(shape.at) }
+          : { ...shape, points: shape.points.map(move) },
+    )
+  })
+  const height = Math.ceil(panels.length / columnCount) * rowHeight
+  return { title: drawings[0].title, width, height, shapes }
+}
+
+/**
+ * Draws a figure.
+ * @param width in points, such as one of `figureWidths`
+ * @param points what the axes must have room for
+ */
+export function drawFigure(
+  { title, x, y, lines }: LineChart,
+  width: number,
+  points = lines.flatMap((line) => line.points),
+): Drawing {
   const isNarrow = width < MIN_WIDE_FIGURE_WIDTH
   const xAxis = fitScale(
     points.map((point) => point.x),

@@ -207,7 +207,8 @@ const clientAxisLabels: { [Axis in FigureAxisName]?: string } = {
 export function getAxisLabel(axis: FigureAxisName, methods: readonly Method[]): string {
   const clientLabel = clientAxisLabels[axis]
   if (clientLabel && getCommonProgressUnit(methods) === 'round') return clientLabel
-  if (axis === 'megabytes' && methods[0]?.isPerWorker) return 'MB uploaded per worker'
+  if (axis === 'megabytes' && methods.some(({ isPerWorker }) => isPerWorker))
+    return 'MB uploaded per worker'
   return figureAxes[axis].label
 }
 

@@ -7,6 +7,7 @@
 import {
   bitsPerCharacter,
   computeMean,
+  describeNetwork,
   isText,
   reachesTarget,
   stepsPerRound,
@@ -25,7 +26,7 @@ import {
   formatRowValue,
 } from '../sweep/table.ts'
 import type { RunRecord } from '../sweep/tuning.ts'
-import { nameCondition } from './conditions.ts'
+import { groupByCondition } from './conditions.ts'
 
 export interface Column {
   key: string
@@ -73,7 +74,16 @@ export function listColumns(methods: readonly SweepMethod[], target: number | nu
       ...createMeanColumn('rcc', 'RCC (%)', (run) => toPercent(run.relativeCommunicationCost)),
       isInPaper: true,
     },
-    createMeanColumn('steps', getAxisLabel('steps', methods), ({ steps }) => steps, formatWhole),
+    hasAny((method) => nameNetwork(method) && nameNetwork(method) !== 'gossip') && networkColumn,
+    {
+      ...createMeanColumn(
+        'steps',
+        getAxisLabel('steps', methods),
+        ({ steps }) => steps,
+        formatWhole,
+      ),
+      isInPaper: true,
+    },
     createMeanColumn('time', 'Seconds', ({ seconds }) => seconds),
     ...(target === null ? [] : listTargetColumns(methods, target)),
     runsColumn,
@@ -175,18 +185,16 @@ const localColumn: Column = {
 function createDifferenceColumn(methods: readonly SweepMethod[]): Column {
   const getMean = ({ row }: SweepMethod) =>
     (row.r2 ?? row.accuracy)?.mean ?? Number.NEGATIVE_INFINITY
-  const nameVariedCondition = nameCondition(methods)
-  // A row's name may stand for another data set, whose accuracies cannot be compared.
-  const getCondition = (method: SweepMethod) =>
-    `${method.config?.dataset} ${nameVariedCondition(method)}`
-  const bestByCondition = new Map(
-    methods
-      .filter(({ row }) => !row.settings.control)
-      .sort((a, b) => getMean(a) - getMean(b))
-      .map((method) => [getCondition(method), method]),
-  )
+  const conditions = groupByCondition(methods).map((condition) => [...condition.methods.values()])
   const estimate = (method: SweepMethod) => {
-    const best = bestByCondition.get(getCondition(method))
+    const best = conditions
+      .find((rivals) => rivals.includes(method))
+      // A row's name may stand for another data set, whose accuracies cannot be compared.
+      ?.filter(
+        ({ row, config }) => !row.settings.control && config?.dataset === method.config?.dataset,
+      )
+      .sort((a, b) => getMean(a) - getMean(b))
+      .at(-1)
     return best && best !== method ? estimatePairedDifference(method.runs, best.runs) : null
   }
   const formatSigned = (fraction: number) =>
@@ -250,6 +258,17 @@ export const intervalColumn: Column = {
     const [mean, low, high] = [score.mean, ...score.interval].map((x) => formatTenths(100 * x))
     return `${mean} % (${low} to ${high})`
   },
+}
+
+const nameNetwork = ({ config }: SweepMethod) => config && describeNetwork(config)
+
+/** The same algorithm uploads far more in an all-gather than in a ring. */
+const networkColumn: Column = {
+  key: 'network',
+  title: 'Network',
+  isInPaper: true,
+  getValue: nameNetwork,
+  format: (method) => nameNetwork(method) ?? EMPTY_CELL,
 }
 
 const runsColumn: Column = {

@@ -3,6 +3,7 @@ import { listSweepMethods } from '../figures/methods.ts'
 import { planSweep } from '../sweep/plan.ts'
 import { readSweep } from '../sweep/read-sweep.ts'
 import { buildSweepTable, describeVariedSettings } from '../sweep/table.ts'
+import { groupByCondition, parseConditionFlag } from './conditions.ts'
 import { listTableCells } from './csv.ts'
 import { formatFullTable, formatPaperLatex, formatPaperMarkdown } from './text.ts'
 
@@ -86,24 +87,19 @@ it('sets methods against conditions, with mean ± standard deviation and RCC', (
   expect(header).toEqual([
     'Method',
     ...['alpha 1', 'alpha 0.1'].flatMap((name) =>
-      ['Accuracy (%)', 'MB uploaded per worker', 'RCC (%)'].map((title) => `${name}: ${title}`),
+      ['Accuracy (%)', 'MB uploaded per worker', 'RCC (%)', 'Network', 'Steps'].map(
+        (title) => `${name}: ${title}`,
+      ),
     ),
   ])
-  expect(first).toEqual([
-    String.raw`Top 1% of x\_i \& \| more`,
-    '52.0 ± 1.0',
-    '2.00',
-    '1.23',
-    '52.0 ± 1.0',
-    '2.00',
-    '1.23',
-  ])
+  const cells = ['52.0 ± 1.0', '2.00', '1.23', expect.stringMatching(/server|all-/), '20']
+  expect(first).toEqual([String.raw`Top 1% of x\_i \& \| more ‡`, ...cells, ...cells])
   expect(second.slice(0, 2)).toEqual(['Short', '42.0 ± 1.0'])
   const latex = formatPaperLatex(listMethods(), null)
   expect(latex).toContain(
-    String.raw`Top 1\% of x\_i \& $|$ more & 52.0 $\pm$ 1.0 & 2.00 & 1.23 & 52.0`,
+    String.raw`Top 1\% of x\_i \& $|$ more $^\ddagger$ & 52.0 $\pm$ 1.0 & 2.00 & 1.23 & `,
   )
-  expect(latex).toContain(String.raw`\multicolumn{3}{c}{alpha 0.1}`)
+  expect(latex).toContain(String.raw`\multicolumn{5}{c}{alpha 0.1}`)
   expect(formatFullTable(listMethods())).toMatch(/Short, alpha 0.1 .* -10.0 \[-10.0, -10.0\]/)
 })
 
@@ -144,4 +140,39 @@ it('gives no difference between named rows with different data sets', () => {
   expect(formatFullTable([first, second])).toContain('-10.0 [')
   const other = { ...second, config: { ...second.config, dataset: 'cifar100' } }
   expect(formatFullTable([first, other])).not.toContain('-10.0 [')
+})
+
+it('has a column for each topology, in which an all-reduce takes part too, or for any other axis', () => {
+  const { rows } = plan(
+    'axes: { algorithm: [d-sum, dmsgd], topology: [ring, complete], learningRate: [0.1] }',
+  )
+  const methods = listSweepMethods({ table: buildSweepTable({ rows }, new Map()), runs: [] })
+  const describeGroups = (axes?: string) =>
+    groupByCondition(methods, parseConditionFlag('--columns', axes, methods)).map(
+      ({ name, methods }) =>
+        `${name}: ${[...methods.keys()].map((one) => one.split(/[ ,]/)[0]).join(' and ')}`,
+    )
+  expect(describeGroups()).toEqual([
+    'topology ring: D-SUM and DMSGD',
+    'topology complete: D-SUM and DMSGD',
+  ])
+  expect(describeGroups('algorithm')).toHaveLength(2)
+  expect(describeGroups('none')).toEqual([': D-SUM and D-SUM and DMSGD'])
+  expect(() => describeGroups('beta')).toThrow('--columns: got "beta"; allowed: none, algorithm')
+  expect(formatPaperMarkdown(methods, null)).toMatch(
+    /ring: Network.*ring: Steps.*D-SUM.* ‡ .*gossip.*all-gather.*‡ A reconstruction/s,
+  )
+})
+
+it('continues a table that is wider than the terminal below', () => {
+  const lines = formatFullTable(listMethods(), 80).split('\n')
+  expect(lines.filter((line) => line.length > 80)).toEqual([])
+  const listTitles = (text: string) =>
+    new Set(
+      text
+        .match(/^\| Method .*/gm)
+        ?.join('')
+        .split(/ *\| */),
+    )
+  expect(listTitles(lines.join('\n'))).toEqual(listTitles(formatFullTable(listMethods())))
 })

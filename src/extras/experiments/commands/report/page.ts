@@ -13,12 +13,7 @@ import {
 } from '../../../../library/index.ts'
 import { renderSvg } from '../../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../../figures/figure.ts'
-import {
-  buildMethodFigure,
-  listSweepMethods,
-  type Method,
-  type MethodFigure,
-} from '../../figures/methods.ts'
+import { buildMethodFigure, listSweepMethods, type MethodFigure } from '../../figures/methods.ts'
 import { migrateRunKeys } from '../../sweep/former-keys.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
@@ -57,7 +52,7 @@ interface Section extends ClaimResults {
 }
 
 /** Lists the rows that have results, as methods for a figure. */
-export const listReportedMethods = ({ summary, configs }: ReportedSweep): Method[] =>
+export const listReportedMethods = ({ summary, configs }: ReportedSweep) =>
   listSweepMethods(summary, configs).filter(({ runs }) => runs.length > 0)
 
 /**

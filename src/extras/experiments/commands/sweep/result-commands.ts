@@ -11,7 +11,7 @@ import { ensurePrerequisites } from '../../../../cli/system/set-up.ts'
 import { writeOutput } from '../../../../cli/system/write-output.ts'
 import { ConfigError, quoteValue } from '../../../../engine/index.ts'
 import { renderSvg } from '../../figures/drawing.ts'
-import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../../figures/figure.ts'
+import { drawPanels, figureWidths, MAX_FIGURE_LINES } from '../../figures/figure.ts'
 import { loadFont } from '../../figures/font.ts'
 import {
   buildMethodFigure,
@@ -21,6 +21,7 @@ import {
 } from '../../figures/methods.ts'
 import { renderPdf } from '../../figures/pdf.ts'
 import { findCommonTarget } from '../../table/columns.ts'
+import { groupByCondition, listMethodNames, parseConditionFlag } from '../../table/conditions.ts'
 import { formatTableCsv } from '../../table/csv.ts'
 import { formatPaperLatex, formatPaperMarkdown } from '../../table/text.ts'
 import { readSweepResults } from '../report/files.ts'
@@ -52,9 +53,13 @@ export function showCommand(): Command {
     })
 }
 
+const CONDITIONS_HELP =
+  ', with commas between them, or none; default: topology, workers, the length, and those of data and model'
+
 interface FigureFlags {
   out: string
   x: FigureAxisName
+  panels?: string
   width: keyof typeof figureWidths
 }
 
@@ -63,6 +68,7 @@ export function figureCommand(): Command {
     .description('Draw the accuracy of all rows as a figure for a paper, and print its caption')
     .argument('<folder>', 'of the sweep, as results/NAME')
     .option('--out <file>', 'the figure, as .pdf or .svg', 'figure.pdf')
+    .option('--panels <axes>', `the axes whose values get a panel each${CONDITIONS_HELP}`)
     .addOption(
       acceptOneOf(
         new Option('--x <name>', 'what the horizontal axis counts').default('steps'),
@@ -78,7 +84,7 @@ export function figureCommand(): Command {
         Object.keys(figureWidths),
       ),
     )
-    .action(async (folder: string, { out, x: xAxisName, width }: FigureFlags) => {
+    .action(async (folder: string, { out, x: xAxisName, width, panels }: FigureFlags) => {
       const isPdf = /\.pdf$/i.test(out)
       if (!isPdf && !/\.svg$/i.test(out))
         throw new ConfigError([
@@ -90,15 +96,30 @@ export function figureCommand(): Command {
       const reportedRows = listReportedMethods(await readSingleSweep(folder))
       if (reportedRows.length === 0)
         throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
-      const { figure, caption, note } = buildMethodFigure(
-        reportedRows.slice(0, MAX_FIGURE_LINES),
+      const conditions = groupByCondition(
+        reportedRows,
+        parseConditionFlag('--panels', panels, reportedRows),
+      )
+      const names = listMethodNames(conditions)
+      // A method has the same place, and so the same style, in every panel.
+      const panelMethods = conditions.map(({ methods }) =>
+        names
+          .slice(0, MAX_FIGURE_LINES)
+          .map((name) => ({ config: null, runs: [], ...methods.get(name), name })),
+      )
+      const charts = conditions.map(({ name }, i) => ({
+        name,
+        chart: buildMethodFigure(panelMethods[i], xAxisName).figure,
+      }))
+      const { caption, note } = buildMethodFigure(
+        panelMethods.flat().filter(({ runs }) => runs.length > 0),
         xAxisName,
       )
-      const drawing = drawFigure(figure, figureWidths[width])
+      const drawing = drawPanels(charts, figureWidths[width])
       await writeOutput(out, isPdf ? renderPdf(drawing, await loadFont()) : renderSvg(drawing))
-      if (reportedRows.length > MAX_FIGURE_LINES)
+      if (names.length > MAX_FIGURE_LINES)
         process.stderr.write(
-          `drawn are the first ${MAX_FIGURE_LINES} of ${reportedRows.length} rows; more lines could not be told apart\n`,
+          `drawn are the first ${MAX_FIGURE_LINES} of ${names.length} rows; more lines could not be told apart\n`,
         )
       if (note) process.stderr.write(`${note}\n`)
       process.stderr.write(`${out} has the figure. Its caption:\n`)
@@ -119,15 +140,20 @@ export function tableCommand(): Command {
     )
     .argument('<folder>', 'of the sweep, as results/NAME')
     .option('--out <file>', 'write it to a file instead, as .md, .csv or .tex')
+    .option('--columns <axes>', `the axes whose values become columns${CONDITIONS_HELP}`)
     .option(
       '--target-accuracy <number>',
-      'add the steps, bytes and time until this accuracy, such as 0.8; default: the target of the runs',
-      createNumberParser('--target-accuracy', { above: 0, max: 1 }),
+      'add the steps, bytes and time until this accuracy, such as 0.8, or with 0 none; default: the target of the runs',
+      createNumberParser('--target-accuracy', { min: 0, max: 1 }),
     )
     .action(
       async (
         folder: string,
-        { out, targetAccuracy }: { out?: string; targetAccuracy?: number },
+        {
+          out,
+          columns,
+          targetAccuracy,
+        }: { out?: string; columns?: string; targetAccuracy?: number },
       ) => {
         const extension = out === undefined ? '.md' : path.extname(out).toLowerCase()
         if (!Object.hasOwn(tableFormats, extension))
@@ -140,7 +166,10 @@ export function tableCommand(): Command {
         const { summary, configs } = await readSingleSweep(folder)
         const methods = listSweepMethods(summary, configs)
         const formatTable = tableFormats[extension as keyof typeof tableFormats]
-        const text = formatTable(methods, targetAccuracy ?? findCommonTarget(methods))
+        const text = formatTable(methods, (targetAccuracy ?? findCommonTarget(methods)) || null, {
+          conditions: parseConditionFlag('--columns', columns, methods),
+          maxWidth: out === undefined ? process.stdout.columns : undefined,
+        })
         if (summary.status !== 'finished')
           process.stderr.write(`only ${summary.runs.length} of ${summary.runCount} runs are done\n`)
         if (out === undefined) process.stdout.write(text)
