@@ -138,7 +138,7 @@ function settingsSection(): string {
 
 These tables have the flags. Elsewhere, names are in camelCase: \`--batch-size\` is \`batchSize\`. Settings of an algorithm, compressor, optimizer or privacy mechanism may also be written with a dot, or nested, as stored files have them: \`--local-steps\` is \`algorithm.localSteps\`, and \`--compressor-ratio\` is \`compressor.ratio\`.
 
-A period that is longer than its run, such as local steps or a warm-up, is refused. One from a default, a file or the form is shortened.
+A period that is longer than its run, such as local steps or a warm-up, is refused, or gets a note in the form and in stored settings. A default is shortened.
 
 The defaults below are the plain ones. Data sets, models and algorithms [bring their own](#origins). A \`[boolean]\` is \`true\` or \`false\`, and the flag alone means \`true\`. Numbers may have [a decimal comma](files.md#files-that-you-write-or-edit).
 

@@ -23,6 +23,7 @@ import { freezesBatchNorm } from './constraints/training.ts'
 import { ConfigError, createConfigIssue, type SettingNote } from './errors.ts'
 import { usesClientSampling } from './fields/clients.ts'
 import type { RunConfig } from './fields/index.ts'
+import { MAX_STEPS } from './fields/training.ts'
 import { addDerivedSettings, mergeLayers } from './layers.ts'
 import { findMinimalChoices } from './minimal-choices.ts'
 import { findRenamedValue, renamedSettings } from './old-names.ts'
@@ -34,7 +35,7 @@ import {
   type SettingValues,
   toSettingPath,
 } from './paths.ts'
-import { changesBetweenEpochs } from './periods.ts'
+import { changesBetweenEpochs, periodPaths } from './periods.ts'
 import { isCifar } from './recipes/cifar.ts'
 import { hasModelRecipe } from './recipes/model.ts'
 import { namedRecipes, recipeNames } from './recipes/named.ts'
@@ -201,21 +202,26 @@ function migrateVersion11(values: SettingValues): SettingValues {
 }
 
 /**
- * Up to version 11, a budget did not choose the aggregation, and an epoch included the classes that
- * no worker has.
+ * Up to version 11, a budget did not choose the aggregation, an epoch included the classes that no
+ * worker has, and no period was shortened.
  */
 function keepFormerLength(values: SettingValues): SettingValues {
-  if (!values.megabytes && values.partition !== 'classes') return values
+  const isComplete = isCompleteConfig(values)
+  if (isComplete && values.partition !== 'classes') return values
   const { config: run, origins } = tryResolveConfig(values, LENIENT)
-  if (run.megabytes > 0) {
-    if (origins.aggregation !== 'implied') return values
-    const { aggregation } = tryResolveConfig({ ...values, megabytes: 0 }, LENIENT).config
-    return { ...values, aggregation }
-  }
   const steps = countRunSteps({ ...run, partition: 'iid' })
-  if (steps === run.steps) return values
-  const { epochs, ...others } = values
-  return { ...others, steps, ...(isCompleteConfig(values) && { epochs: 0 }) }
+  if (steps !== run.steps) {
+    const { epochs, ...others } = values
+    return keepFormerLength({ ...others, steps, ...(isComplete && { epochs: 0 }) })
+  }
+  const isChangedToday = (path: string) =>
+    (path === 'aggregation' || periodPaths.includes(path)) && origins[path] === 'implied'
+  if (usesClientSampling(run) || !Object.keys(origins).some(isChangedToday)) return values
+  const longRun = tryResolveConfig(
+    { ...values, steps: MAX_STEPS, epochs: 0, megabytes: 0 },
+    LENIENT,
+  )
+  return { ...values, ...filterValues(longRun.values, isChangedToday) }
 }
 
 /** Settings of up to version 10, under today's names. */

@@ -17,12 +17,11 @@ describe('a period that is longer than its run', () => {
     [{ ...tracker, compressorModelPeriod: 8 }, /modelPeriod: got 8; allowed: at most 5, /],
     [{ algorithm: 'own-rule', rule: 'x = x - eta g\nevery 6 steps: x = mix(x)' }, /never come/],
     [{ algorithm: 'fedavg', clients: 20, rounds: 3, warmupSteps: 4 }, /the run’s 3 rounds/],
-    [{ algorithm: 'cser', epochs: 0, megabytes: 0.01 }, /resetInterval: got 50/],
   ])('is refused: %j', (settings, message) => {
     expect(() => resolveConfig({ ...fiveSteps, ...settings })).toThrow(message)
   })
 
-  it('is shortened if it is a default, or comes from a file or the form', () => {
+  it('is shortened if it is a default, or comes from a longer run’s file', () => {
     const { config, notes } = resolveConfig({ ...fiveSteps, algorithm: 'diloco' })
     expect(config.algorithm.localSteps).toBe(5)
     expect(listNoteTexts(notes)).toEqual([
@@ -30,15 +29,19 @@ describe('a period that is longer than its run', () => {
     ])
     const file = migrateSettings({ warmupEpochs: 5, epochs: 90 })
     expect(resolveConfig(fiveSteps, { file }).config.warmupEpochs).toBe(1)
-    const inForm = resolveConfig({ ...fiveSteps, warmupSteps: 9 }, { frontEnd: 'form' })
-    expect(inForm.config.warmupSteps).toBe(5)
   })
 
-  it('stays in a stored run, with a note', () => {
+  it('stays, with a note, in stored runs and links, and where a budget cannot pay for it', () => {
     const stored = toStoredConfig(parseRunConfig({ ...fiveSteps, localSteps: 20 }))
-    const { config, notes } = resolveStored({ ...stored, version: 11 })
-    expect(config.algorithm.localSteps).toBe(20)
-    expect(listNoteTexts(notes).join()).toContain('never ends')
+    for (const [{ values, notes }, path, value] of [
+      [resolveStored(stored), 'algorithm.localSteps', 20],
+      [resolveStored({ steps: 2, version: 11 }), 'algorithm.localSteps', 4],
+      [resolveConfig({ steps: 2, warmupSteps: 9 }, { frontEnd: 'form' }), 'warmupSteps', 9],
+      [resolveConfig({ algorithm: 'cser', megabytes: 0.01 }), 'algorithm.resetInterval', 50],
+    ] as const) {
+      expect(values[path]).toBe(value)
+      expect(listNoteTexts(notes).join()).toContain('never ends')
+    }
   })
 
   it('is looked for in every setting whose name says that it is a length', () => {

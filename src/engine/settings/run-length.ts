@@ -3,22 +3,16 @@
 import { stepsPerRound } from '../algorithms/index.ts'
 import { catchLabError } from '../base/errors.ts'
 import { ConfigError } from './errors.ts'
-import { countRoundsPerEpoch, usesClientSampling } from './fields/clients.ts'
+import { countRoundsPerEpoch, getProgressUnit, usesClientSampling } from './fields/clients.ts'
 import type { RunConfig } from './fields/index.ts'
 import { countImagesPerWorker, MAX_STEPS } from './fields/training.ts'
-import { isCompleteConfig } from './paths.ts'
 import { describeNetwork } from './rounds.ts'
-import type { ResolveContext } from './types.ts'
 import { createUploadPredictor } from './upload.ts'
 
 /** The settings that each say how long a run is. A later one that is not 0 replaces earlier ones. */
 export const lengthSettings = ['steps', 'epochs', 'megabytes'] as const
 export const isLengthSetting = (path: string): boolean =>
   lengthSettings.some((name) => name === path)
-
-/** Whether the settings are a configuration that the lab has written, with its own length. */
-export const isAsStored = ({ choices, fileValues }: ResolveContext): boolean =>
-  fileValues ? !Object.keys(choices).some(isLengthSetting) : isCompleteConfig(choices)
 
 /**
  * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the
@@ -55,6 +49,9 @@ export function countStepsInBudget(run: RunConfig): number | null {
   }
   return fitting * roundLength
 }
+
+export const describeLength = (run: RunConfig): string =>
+  `the run’s ${countRunSteps(run)} ${getProgressUnit(run)}s`
 
 export const describeBudget = (run: RunConfig): string =>
   `${run.megabytes} MB buy ${run.steps} steps with ${describeNetwork(run)}`

@@ -32,8 +32,11 @@ export interface CheckedRun extends RunConfig {
   /** The kind of data, such as images or text. Its `whyNot` says why a feature does not apply to it. */
   modality: Modality
   isSimulated?: boolean
-  /** Whether it repeats a configuration that the lab has written, with the same length. */
-  isAsStored: boolean
+  /**
+   * Whether a flag, program or sweep gives a setting another value than its default. Links and
+   * stored configurations must always open, so they do not count.
+   */
+  isTyped(path: string): boolean
   /** Whether the run is given the file of a trained model to begin from. */
   hasParent?: boolean
   /** Returns a setting's name as the front end spells it: `--algorithm`. */

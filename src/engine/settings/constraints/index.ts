@@ -28,7 +28,7 @@ import {
   toSettingPath,
 } from '../paths.ts'
 import { recipeNames } from '../recipes/named.ts'
-import { countRunSteps, isAsStored } from '../run-length.ts'
+import { countRunSteps } from '../run-length.ts'
 import type { ResolveContext } from '../types.ts'
 import { communicationConstraints } from './communication.ts'
 import type { CheckedRun, Constraint, ConstraintAction } from './constraint.ts'
@@ -76,15 +76,25 @@ interface FindingReport {
 
 function toCheckedRun(
   { config, values }: Pick<MergedSettings, 'config' | 'values'>,
-  context: ResolveContext,
+  {
+    formatName = toSettingName,
+    isSimulated,
+    detectedValues = {},
+    directChoices,
+    frontEnd,
+  }: ResolveContext,
 ): CheckedRun {
-  const { formatName = toSettingName, isSimulated, detectedValues = {} } = context
   return {
     ...config,
     algorithmDefinition: findAlgorithm(config.algorithm) as AlgorithmDefinition,
     modality: getModality(config),
     isSimulated,
-    isAsStored: context.frontEnd === 'internal' || isAsStored(context),
+    isTyped: (path) =>
+      path in directChoices &&
+      values[path] !== findDefaultValue(config, path) &&
+      frontEnd !== 'form' &&
+      frontEnd !== 'internal' &&
+      !isCompleteConfig(directChoices),
     hasParent: 'parent' in detectedValues,
     formatName,
     formatWithValue: (path) => `${formatName(path)} ${values[path]}`,

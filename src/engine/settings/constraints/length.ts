@@ -3,19 +3,16 @@
 import { stepsPerRound } from '../../algorithms/index.ts'
 import { hasDpOnOwnData } from '../../protection/own-data.ts'
 import { isTimeVarying } from '../../topology/graphs.ts'
-import { getProgressUnit, usesClientSampling } from '../fields/clients.ts'
+import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_STEPS } from '../fields/training.ts'
 import { getRulePeriod, listOverlongPeriods, periodPaths } from '../periods.ts'
 import { usesCompressor } from '../rounds.ts'
-import { countRunSteps, countStepsInBudget } from '../run-length.ts'
+import { countRunSteps, countStepsInBudget, describeLength } from '../run-length.ts'
 import { createUploadPredictor } from '../upload.ts'
 import { type CheckedRun, type Constraint, noteNoEffectIf, refuseIf, warnIf } from './constraint.ts'
 
 /** The share of a run that may follow its last exchange without a warning. */
 const MAX_LEFTOVER_SHARE = 0.1
-
-const describeLength = (run: CheckedRun) =>
-  `the run’s ${countRunSteps(run)} ${getProgressUnit(run)}s`
 
 export const lengthConstraints: Constraint[] = [
   noteNoEffectIf(
@@ -43,14 +40,14 @@ export const lengthConstraints: Constraint[] = [
   ),
   ...(periodPaths as `algorithm.${string}`[]).map((path) =>
     refuseIf(path, (run) => {
-      const period = !run.isAsStored && listOverlongPeriods(run).find((one) => one.path === path)
+      const period = run.isTyped(path) && listOverlongPeriods(run).find((one) => one.path === path)
       return period && `allowed: at most ${period.maxValue}, which is ${describeLength(run)}`
     }),
   ),
   refuseIf(
     'algorithm.rule',
     (run) =>
-      !run.isAsStored &&
+      run.isTyped('algorithm.rule') &&
       getRulePeriod(run) > countRunSteps(run) &&
       `its “every ${getRulePeriod(run)} steps” would never come; allowed: at most ${describeLength(run)}`,
   ),
