@@ -132,7 +132,7 @@ describe('--partition FILE', () => {
     expect(rows[0].settings).toEqual({ partition })
     expect(rows.map(({ candidates }) => candidates[0].runs[0].config)).toMatchObject([
       { workers: 3 },
-      { workers: 3, partition: 'iid', trainImages: 10_000 },
+      { workers: 3, partition: 'own-indices', trainImages: 10_000 },
       {
         workers: 1,
         indices: resolveConfig({ partition: 'own-indices', indices: '[[1, 2, 7, 8, 30, 9999]]' })

@@ -12,6 +12,7 @@
 import { type ElementwiseName, raiseToPower } from './elementwise.ts'
 import {
   type Assignment,
+  allFunctionNames,
   type Expression,
   isFiniteFloat32,
   parseRule,
@@ -356,7 +357,12 @@ class Analysis {
       case 'number':
         return { factor: expression.value }
       case 'name': {
-        const { name, moment } = expression
+        const { name, moment, looksCalled } = expression
+        if (looksCalled)
+          throw new RuleError(
+            line,
+            `there is no function “${name}”; allowed: ${allFunctionNames.join(', ')}. If it is a number, add a line such as ${name} = 0.9`,
+          )
         if (this.vectors.has(name)) {
           if (!block) throw new RuleError(line, `“${name}” is a vector, and here stands a number`)
           return block.evaluateName(name, moment, line)

@@ -27,7 +27,7 @@ it.each([
   ['x = x - eta g\nx = x + mix(c) - c', '2: “c” is sent, but never changes'],
   [
     'x = mix(x - eta tanh(g))',
-    '1: there is no function “tanh”; allowed: mix, average, compress, grad, senderAverage, muon, sign, sqrt, abs, norm',
+    '1: there is no function “tanh”; allowed: mix, average, compress, grad, senderAverage, muon, sign, sqrt, abs, norm. If it is a number, add a line such as tanh = 0.9',
   ],
   ['x = x - sqrt(-1) g', '1: a negative number has no square root'],
   ['x = mix(x - eta g)\nx_role = main', '2: “x_role” is one of: model, tracker, plain'],

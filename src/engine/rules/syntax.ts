@@ -38,7 +38,7 @@ const functionNames = ['mix', 'average', 'compress', 'grad'] as const
 const mathFunctionNames = ['sign', 'sqrt', 'abs', 'norm'] as const
 type MathFunctionName = (typeof mathFunctionNames)[number]
 type FunctionName = (typeof functionNames)[number] | 'muon'
-const allFunctionNames = [...functionNames, 'senderAverage', 'muon', ...mathFunctionNames]
+export const allFunctionNames = [...functionNames, 'senderAverage', 'muon', ...mathFunctionNames]
 
 /**
  * The suffixes that select another value of a name: one step ago, when the round began, or the mean
@@ -50,7 +50,8 @@ type MomentName = (typeof momentNames)[number]
 export type Expression =
   /** `isAmbiguous` marks a number such as 1.000, which can also mean a thousand. */
   | { kind: 'number'; value: number; isAmbiguous?: true }
-  | { kind: 'name'; name: string; moment?: MomentName }
+  /** `looksCalled` marks a word before a bracket that no line assigns. */
+  | { kind: 'name'; name: string; moment?: MomentName; looksCalled?: true }
   /** With `overSenders`, an average takes each entry over only the workers that sent it. */
   | { kind: 'call'; name: FunctionName; operand: Expression; overSenders?: true }
   | { kind: 'math'; name: MathFunctionName; operand: Expression }
@@ -338,9 +339,8 @@ class ExpressionParser {
     const name = mathFunctionNames.find((candidate) => candidate === word.toLowerCase())
     if (name) return { kind: 'math', name, operand: this.parseFactor() }
     // Single and Greek letters before a bracket are factors, whose value may only be missing.
-    if (/^[A-Za-z]{2,}$/.test(word) && !greekLetterNames.includes(word.toLowerCase()))
-      this.fail(`there is no function “${word}”; allowed: ${allFunctionNames.join(', ')}`)
-    return parseName(word)
+    const isWord = /^[A-Za-z]{2,}$/.test(word) && !greekLetterNames.includes(word.toLowerCase())
+    return isWord ? { kind: 'name', name: word, looksCalled: true } : parseName(word)
   }
 
   private parseNumber(typed: string): Expression {

@@ -58,6 +58,10 @@ describe('a period that is longer than its run', () => {
 
 it.each([
   [{ algorithm: 'fedadam', localSteps: 3 }, 'no exchange follows the last 2 of the run’s 5 steps'],
+  [
+    { algorithm: 'own-rule', rule: 'x = mix(x - eta g)\nevery 6 steps: x = average(x)' },
+    'never comes',
+  ],
   [{ evaluateEvery: 6 }, 'evaluated only at its end'],
 ])('%j does not end with the run, and gets a note', (settings, text) => {
   expect(listNoteTexts(resolveConfig({ ...fiveSteps, ...settings }).notes).join()).toContain(text)

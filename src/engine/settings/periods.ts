@@ -4,6 +4,7 @@
  * that is longer than its run: no exchange, or no full learning rate.
  */
 
+import { stepsPerRound } from '../algorithms/index.ts'
 import { compileRule } from '../rules/compile.ts'
 import { usesClientSampling } from './fields/clients.ts'
 import { type Field, fieldsByName, type RunConfig } from './fields/index.ts'
@@ -63,8 +64,9 @@ export function getRulePeriod({ algorithm }: RunConfig): number {
   return compilation && 'rule' in compilation ? compilation.rule.program.stepsPerRound : 1
 }
 
+/** Returns the fewest steps in which a run has a round, and each of its other periods. */
 export const countStepsOfLongestPeriod = (run: RunConfig): number =>
-  Math.max(getRulePeriod(run), ...listPeriods(run).map(({ steps }) => steps))
+  Math.max(stepsPerRound(run), ...listPeriods(run).map(({ steps }) => steps))
 
 /** The fewest epochs with which a schedule that changes between them takes all its steps down. */
 const MIN_SCHEDULE_EPOCHS: Partial<Record<RunConfig['schedule'], number>> = { cosine: 2, step: 4 }

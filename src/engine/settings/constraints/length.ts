@@ -5,7 +5,7 @@ import { hasDpOnOwnData } from '../../protection/own-data.ts'
 import { isTimeVarying } from '../../topology/graphs.ts'
 import { usesClientSampling } from '../fields/clients.ts'
 import { MAX_STEPS } from '../fields/training.ts'
-import { getRulePeriod, listOverlongPeriods, periodPaths } from '../periods.ts'
+import { listOverlongPeriods, periodPaths } from '../periods.ts'
 import { usesCompressor } from '../rounds.ts'
 import { countRunSteps, countStepsInBudget, describeLength } from '../run-length.ts'
 import { createUploadPredictor } from '../upload.ts'
@@ -48,8 +48,8 @@ export const lengthConstraints: Constraint[] = [
     'algorithm.rule',
     (run) =>
       run.isTyped('algorithm.rule') &&
-      getRulePeriod(run) > countRunSteps(run) &&
-      `its “every ${getRulePeriod(run)} steps” would never come; allowed: at most ${describeLength(run)}`,
+      stepsPerRound(run) > countRunSteps(run) &&
+      `its “every ${stepsPerRound(run)} steps” would never come; allowed: at most ${describeLength(run)}`,
   ),
   warnIf(['algorithm.localSteps', 'algorithm.rule'], (run) => {
     const steps = countRunSteps(run)

@@ -354,7 +354,7 @@ function toTrial(run: RunConfig, row: RunConfig, share?: number): Draft {
   const heldOutImages = row.heldOutImages || Math.round(HELD_OUT_SHARE * row.trainImages)
   const trial = { ...run, heldOutImages }
   const steps = share ? Math.ceil(share * run.steps) : countRunSteps(trial)
-  const minSteps = countStepsOfLongestPeriod(trial)
+  const minSteps = Math.min(run.steps, countStepsOfLongestPeriod(trial))
   const length = { [run.rounds > 0 ? 'rounds' : 'steps']: Math.max(steps, minSteps) }
   return toDraft({ heldOutImages, ...((share || steps < minSteps) && length) })
 }
