@@ -3,7 +3,7 @@ export const resultTexts = {
   table: 'Table',
   rows: 'Results by row',
   tableHelp:
-    'A row for each combination of settings. Accuracies are those of the averaged model on test images: the mean over the seeds ± their standard deviation. The difference from the best row is paired by seed, and has its 95 % confidence interval. RCC, the relative communication cost, compares the values sent with those of uncompressed training through a server. A seed reaches the target at its first evaluation that has it. † marks runs that end in the middle of a round. The charts draw the rows that come first.',
+    'A row for each combination of settings. Accuracies are those of the averaged model on test images: the mean over the seeds ± their standard deviation. The difference from the best row is paired by seed, and has its 95 % confidence interval. RCC, the relative communication cost, compares the bytes sent with those of uncompressed training with the same aggregation, or for gossip with a server. A seed reaches the target at its first evaluation that has it. † marks runs that end in the middle of a round. The charts draw the rows that come first.',
   saveTable: 'Save the table',
   command: {
     title: 'Command',
