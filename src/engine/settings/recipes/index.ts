@@ -26,7 +26,11 @@ import {
 } from './own-files.ts'
 import { shortenPeriods } from './periods.ts'
 import type { RecipeStage } from './stage.ts'
-import { suggestBatchSizesBySpeed, suggestForWorkerCount } from './workers.ts'
+import {
+  suggestBatchSizesBySpeed,
+  suggestForWorkerCount,
+  suggestGossipMomentum,
+} from './workers.ts'
 
 /**
  * Each stage sees what the earlier ones have decided. This order is not the priority of their
@@ -45,6 +49,7 @@ const stages: readonly RecipeStage[] = [
   suggestImageFormat,
   suggestNoFlips,
   suggestForWorkerCount,
+  suggestGossipMomentum,
   suggestBatchSizesBySpeed,
   deriveTrainImagesFromIndices,
   deriveTrainImagesFromClasses,

@@ -21,6 +21,8 @@ export interface NamedRecipe {
   tuning?: RunConfigInput
   /** Overrides parts of `tuning` in a run of at most one epoch. */
   shortRunTuning?: RunConfigInput
+  /** Overrides parts of `tuning` in a longer run from scratch. */
+  fullRunTuning?: RunConfigInput
   /**
    * By algorithm id, the settings that apply if the run has the model that `choices` names, but
    * another algorithm.
@@ -130,7 +132,11 @@ export const namedRecipes = {
     evaluationCount: 2,
     optionalSettings: { calibrationImages: 128, calibrateEvaluations: true },
   },
-  'cifar10-resnet20': cifar10Resnet20,
+  'cifar10-resnet20': {
+    ...cifar10Resnet20,
+    // CIFAR-100 gains nothing from these.
+    fullRunTuning: { algorithm: { id: 'gt-muon', beta: 0.9 }, weightStandardization: 'center' },
+  },
   'cifar10-vit': cifar10Vit,
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',

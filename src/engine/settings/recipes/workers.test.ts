@@ -111,3 +111,60 @@ describe('a choice that scales badly with the workers', () => {
     expect(notesOf(settings)).toEqual([])
   })
 })
+
+describe('a graph that mixes slowly', () => {
+  const momentumOf = (settings: object) =>
+    resolveConfig({ ...main, topology: 'ring', ...settings }).config.gossipMomentum
+
+  it.each([
+    [4, 0],
+    [6, 0],
+    [8, 0.31],
+    [16, 0.6],
+    [30, 0.77],
+  ])('a ring of %i gets a gossip momentum of %f', (workers, momentum) => {
+    expect(momentumOf({ workers })).toBe(momentum)
+  })
+
+  it.each(['d-sum', 'gt-dsum'])('gives %s the same momentum as GT-Muon', (algorithm) => {
+    expect(momentumOf({ algorithm })).toBe(0.6)
+  })
+
+  it.each([{ participation: 0.5 }, { dropRate: 0.1 }, { robustAggregation: 'median' }])(
+    'gets no momentum with %o, where the mixing matrix changes',
+    (settings) => expect(momentumOf(settings)).toBe(0),
+  )
+
+  it('leaves the momentum out where it would diverge, and says so', () => {
+    expect(momentumOf({ valueBits: 2 })).toBe(0)
+    expect(notesOf({ topology: 'ring', valueBits: 2 })).toContainEqual(
+      expect.stringContaining('gossipMomentum is left out'),
+    )
+  })
+
+  it('refuses nothing for its momentum', { tags: 'long' }, () => {
+    for (const { id } of algorithms)
+      for (const other of [{}, { participation: 0.5 }, { dropRate: 0.1 }, { maxStaleness: 2 }]) {
+        const chosen = { ...main, ...other, topology: 'ring', 'algorithm.id': id }
+        if (tryResolveConfig({ ...chosen, gossipMomentum: 0 }).issues.length === 0)
+          expect(tryResolveConfig(chosen).issues, JSON.stringify(chosen)).toEqual([])
+      }
+  })
+})
+
+describe('centered filters', () => {
+  const standardizationOf = (settings: object) =>
+    resolveConfig({ recipe: main.recipe, ...settings }).config.weightStandardization
+
+  it('are for the full run on CIFAR-10', () => {
+    expect(standardizationOf({})).toBe('center')
+    expect(standardizationOf({ epochs: 0.7 })).toBe('none')
+    expect(standardizationOf({ recipe: 'cifar100-resnet20' })).toBe('none')
+  })
+
+  it('do not change a trained model', () => {
+    const detectedValues = { parent: '{"dataset":"cifar10","heldOutImages":0}' }
+    const { config } = resolveConfig({ recipe: main.recipe }, { detectedValues })
+    expect(config.weightStandardization).toBe('none')
+  })
+})

@@ -1,8 +1,8 @@
 /*
  * Recipes are presets that are tuned for four workers on a ring. With more workers and nothing else
  * changed, a run would have fewer steps, on a graph that mixes ever more slowly. These recipe
- * stages (stage.ts) adapt batch size, topology and learning rate to the number of workers.
- * docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
+ * stages (stage.ts) adapt batch size, topology and learning rate to the number of workers, and
+ * gossip to the graph. docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
  */
 
 import { findAlgorithm, findPartnerKind, getTunedAlgorithmId } from '../../algorithms/index.ts'
@@ -19,8 +19,9 @@ import { findNamedRecipe, isRecipeTunedFor, isShortRun } from './named-stages.ts
 import type { StageInput, StageLayers } from './stage.ts'
 
 const TUNED_WORKER_COUNT = 4
-/** A graph with a smaller spectral gap, such as a ring of eight, gets a warning. */
+/** A graph with a smaller spectral gap, such as a ring of eight, mixes slowly. */
 const MIN_SPECTRAL_GAP = 0.25
+const MAX_GOSSIP_MOMENTUM = 0.8
 const MIN_BATCH_SIZE = 8
 /** A run with fewer steps than this cannot afford to lose any to a larger global batch. */
 const MIN_STEPS_FOR_BATCH_GROWTH = 200
@@ -98,6 +99,30 @@ export function suggestForWorkerCount(input: StageInput): StageLayers {
     },
   ]
 }
+
+/** Accelerates gossip on a graph that mixes slowly, with the momentum that mixes fastest. */
+export function suggestGossipMomentum(input: StageInput): StageLayers {
+  const { run, formatName = toSettingName } = input
+  if (!findNamedRecipe(input).adaptsToWorkers || !hasFixedMixingMatrix(run)) return []
+  const spectralGap = getRunSpectralGap(run) ?? 1
+  if (spectralGap >= MIN_SPECTRAL_GAP) return []
+  const convergenceRate = 1 - Math.sqrt(spectralGap)
+  const momentum = Math.min(MAX_GOSSIP_MOMENTUM, convergenceRate * convergenceRate)
+  return [
+    {
+      origin: 'workers',
+      values: { gossipMomentum: Number(momentum.toFixed(2)) },
+      omissionNote: `The recipe’s ${formatName('gossipMomentum')} is left out`,
+    },
+  ]
+}
+
+const hasFixedMixingMatrix = (run: RunConfig): boolean =>
+  findPartnerKind(run) === 'neighbors' &&
+  !isTimeVarying(run.topology) &&
+  run.participation === 1 &&
+  run.dropRate === 0 &&
+  run.robustAggregation === 'none'
 
 /** Lets the room give stragglers smaller batches (../batch-sizes.ts). */
 export function suggestBatchSizesBySpeed(input: StageInput): StageLayers {
