@@ -11,7 +11,7 @@ export {
   getLessonStep,
   toShownLesson,
 } from '../lab/lessons/position.ts'
-export { findStepRuns, type LessonTrial } from '../lab/lessons/progress.ts'
+export { type LessonTrial, listLessonTrials } from '../lab/lessons/runs.ts'
 export {
   type ControlName,
   controlNames,

@@ -62,7 +62,9 @@ type Form = Pick<PageState, 'draft' | 'simulated' | 'runTabs' | 'urlProblems' | 
 export const fillForm = (form: Partial<Form>): void => setPageState(form)
 /** Brings back a form and what was on screen with it, for Undo or the browser's Back button. */
 export const restorePage = (
-  page: Partial<Form & Pick<PageState, 'screen' | 'view' | 'xAxis' | 'lesson' | 'earlierRuns'>>,
+  page: Partial<
+    Form & Pick<PageState, 'screen' | 'view' | 'xAxis' | 'lesson' | 'earlierRuns' | 'lessonRunIds'>
+  >,
 ): void => setPageState(page)
 /** Counts the form as edited while this run was on screen. */
 export const markFormEdited = (runId: string): void => setPageState({ runIdAtLastEdit: runId })

@@ -22,6 +22,7 @@ import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
 import type { Replay } from '../record/past-runs/recording.ts'
+import type { LessonRunId } from './lessons/runs.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 
 /**
@@ -65,11 +66,8 @@ export interface PageState {
   replay: Replay | null
   /** earlier runs whose curves the charts still show, newest first */
   earlierRuns: readonly EarlierRun[]
-  /**
-   * id of the run that was on screen when the lesson was opened; a lesson compares only its own
-   * runs
-   */
-  runIdBeforeLesson: string | null
+  /** the runs that began in the open lesson, oldest first */
+  lessonRunIds: readonly LessonRunId[]
   /** the form's values for the next run, as the user has typed them */
   draft: Draft
   /** the built-in algorithm that the user has copied into a custom update rule, if any */

@@ -86,7 +86,7 @@ const createInitialState = (): LabState => ({
   run: null,
   replay: null,
   earlierRuns: [],
-  runIdBeforeLesson: null,
+  lessonRunIds: [],
   draft: {},
   baseAlgorithm: null,
   runIdAtLastEdit: null,

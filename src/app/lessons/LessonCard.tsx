@@ -19,17 +19,16 @@ import {
   isShownToRoom,
   toShownLesson,
 } from '../lab/lessons/position.ts'
-import {
-  computeLessonProgress,
-  type LessonProgress,
-  type LessonTrial,
-} from '../lab/lessons/progress.ts'
+import { computeLessonProgress, type LessonProgress } from '../lab/lessons/progress.ts'
+import type { LessonRun, LessonTrial } from '../lab/lessons/runs.ts'
 import {
   estimateLessonMinutes,
+  isAssignment,
   type LessonPosition,
   listTrialConfigs,
 } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
+import { useLessonRuns } from '../lab/lessons/use-runs.ts'
 import {
   chooseTrial,
   enterStep,
@@ -38,11 +37,11 @@ import {
   isLessonSimulated,
   leaveLesson,
 } from '../lab/lessons/visit.ts'
-import { useStoredRuns } from '../lab/past-runs/stored-runs.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
+import { LessonConclusion } from './LessonConclusion.tsx'
 import { TrackingDiagram } from './TrackingDiagram.tsx'
 
 export function LessonCard({
@@ -53,7 +52,8 @@ export function LessonCard({
   heading: RefObject<HTMLHeadingElement | null>
 }) {
   const isFollowing = useLab(isFollowingHostLesson)
-  const progress = useProgress(position)
+  const runs = useLessonRuns()
+  const progress = useProgress(position, runs)
   const chosenTrial = useChosenTrial(position)
   const { lesson, step: stepIndex } = position
   const step = getLessonStep(position)
@@ -61,8 +61,10 @@ export function LessonCard({
   const stepCount = lesson.steps.length
   const showsStepPanels = useLab((state) => !isEmbedded && getShownPanels(state) !== null)
   const isIdle = useLab(({ run }) => !isActive(run))
-  const isDone =
-    isIdle && progress.isTriedByTrial[chosenTrial] === true && progress.nextTrial === null
+  const isDone = isIdle && progress.isTriedByTrial[chosenTrial] === true && !progress.nextTrial
+  const { reset } = useActions()
+  // An assignment has all stored runs with its settings.
+  const canBeginAfresh = isIdle && !isFollowing && !isAssignment(lesson) && Boolean(runs?.length)
   return (
     <section className="card lesson" aria-label={lessonTexts.lessons.lesson}>
       <header>
@@ -76,8 +78,16 @@ export function LessonCard({
       <Stack gap={4} className="small">
         <Group className="dim" justify="space-between" gap={8}>
           <span>{lessonTexts.lessons.step(stepIndex + 1, stepCount)}</span>
-          {stepIndex === 0 && (
-            <span>{lessonTexts.lessons.about(lesson.audience, estimateLessonMinutes(lesson))}</span>
+          {canBeginAfresh ? (
+            <button type="button" className="plain" onClick={reset}>
+              {lessonTexts.lessons.beginAfresh}
+            </button>
+          ) : (
+            stepIndex === 0 && (
+              <span>
+                {lessonTexts.lessons.about(lesson.audience, estimateLessonMinutes(lesson))}
+              </span>
+            )
           )}
         </Group>
         <Progress size={4} value={(100 * (stepIndex + 1)) / stepCount} aria-hidden="true" />
@@ -111,11 +121,17 @@ export function LessonCard({
         <SkippedTrialNote position={position} skippedTrial={progress.skippedTrial} />
       )}
       <PresentToRoom position={position} />
-      {measuredResult && <MeasuredResult key={stepIndex} text={measuredResult} isDue={isDone} />}
+      {measuredResult && chosenTrial >= 0 && (
+        <MeasuredResult key={stepIndex} text={measuredResult} isDue={isDone} />
+      )}
       {step.diagram && !showsStepPanels && <TrackingDiagram />}
       <Slot name="lessonStep" slotProps={{ position }} />
-      {stepIndex === stepCount - 1 && lesson.conclusion && (
-        <LessonConclusion text={lesson.conclusion} progress={progress} />
+      {stepIndex === stepCount - 1 && lesson.conclusion && runs && (
+        <LessonConclusion
+          text={lesson.conclusion}
+          runs={runs}
+          incompleteTrial={progress.incompleteTrial}
+        />
       )}
       {!isFollowing && (
         <StepNavigation position={position} isDone={isDone}>
@@ -131,7 +147,7 @@ const scrollIntoView = (element: HTMLElement | null) =>
 
 /**
  * What the lesson's authors saw. It lies below the step's text, so it is scrolled into view when
- * the step's last run ends.
+ * the step's last run ends. It goes while the form has other settings than those it describes.
  */
 function MeasuredResult({ text, isDue }: { text: string; isDue: boolean }) {
   const details = useRef<HTMLDetailsElement>(null)
@@ -148,19 +164,14 @@ function MeasuredResult({ text, isDue }: { text: string; isDue: boolean }) {
   )
 }
 
-function useProgress(position: LessonPosition): LessonProgress {
-  const run = useLab((state) => state.run)
-  const isSimulated = useLab(() => isLessonSimulated(position))
-  const storedRuns = useStoredRuns(({ runs }) => runs)
+function useProgress(position: LessonPosition, runs: readonly LessonRun[] | null): LessonProgress {
   const isFollowing = useLab(isFollowingHostLesson)
-  return useMemo(() => {
-    const progress = computeLessonProgress(position, isSimulated, run, storedRuns ?? [])
-    // No run is reported as missing to a follower, who cannot start runs and may have joined late.
-    // Nor is any reported before the stored runs have been read.
-    return isFollowing || !storedRuns
-      ? { ...progress, nextTrial: null, skippedTrial: null }
-      : progress
-  }, [position, isSimulated, run, storedRuns, isFollowing])
+  const progress = computeLessonProgress(position, runs ?? [])
+  // No run is reported as missing to a follower, who cannot start runs and may have joined late.
+  // Nor is any reported before the stored runs have been read.
+  return isFollowing || !runs
+    ? { ...progress, nextTrial: undefined, skippedTrial: undefined }
+    : progress
 }
 
 /**
@@ -214,45 +225,6 @@ function SkippedTrialNote({
         {lessonTexts.lessons.goToMissingRun(step + 1)}
       </button>
     </p>
-  )
-}
-
-/** The conclusion from all runs of the lesson. While a run is missing, it is collapsed. */
-function LessonConclusion({
-  text,
-  progress: { nextTrial: upcomingTrial, skippedTrial },
-}: {
-  text: string
-  progress: LessonProgress
-}) {
-  const { conclusion, conclusionAnyway, missing: describeMissingRun } = lessonTexts.lessons
-  const firstMissingTrial = skippedTrial ?? upcomingTrial
-  const isRunning = useLab(({ run }) => isActive(run))
-  const isReady = !firstMissingTrial && !isRunning
-  const note = useRef<HTMLDivElement>(null)
-  // Scrolls to the conclusion when the last run ends. It lies below the step's text, which has been
-  // read by then.
-  const wasRunning = useRef(false)
-  useEffect(() => {
-    if (isReady && wasRunning.current && !isEmbedded) scrollIntoView(note.current)
-    wasRunning.current = isRunning
-  }, [isReady, isRunning])
-  if (!firstMissingTrial)
-    return (
-      <div ref={note} className="note">
-        <strong>{conclusion}</strong>
-        <p dir="auto">{text}</p>
-      </div>
-    )
-  return (
-    <div className="note">
-      <strong>{conclusion}</strong>
-      <p>{describeMissingRun(firstMissingTrial.label)}</p>
-      <details>
-        <summary>{conclusionAnyway}</summary>
-        <p dir="auto">{text}</p>
-      </details>
-    </div>
   )
 }
 
@@ -429,13 +401,16 @@ function PresentToRoom({ position }: { position: LessonPosition }) {
       )
     )
   const { workers } = listTrialConfigs(position.lesson, getLessonStep(position))[0]
-  const tabCountDiffersFromLesson = position.lesson.simulated && tabCount !== workers
+  const isSimulated = isLessonSimulated(position)
+  const roleText = canLead ? presentationTexts.leads(tabCount) : presentationTexts.follows
+  const tabCountDiffersFromLesson =
+    position.lesson.simulated && !isSimulated && tabCount !== workers
   const describeWorkerCount =
     canLead && tabCount < workers ? presentationTexts.fewTabs : presentationTexts.figuresDiffer
   const workerCountNote = tabCountDiffersFromLesson && describeWorkerCount(tabCount, workers)
   return (
     <p className="note good small" role={canLead ? 'status' : undefined}>
-      {canLead ? presentationTexts.leads(tabCount) : presentationTexts.follows} {workerCountNote}{' '}
+      {isSimulated ? presentationTexts.hasAssignment(tabCount) : roleText} {workerCountNote}{' '}
       {canLead && (
         <button type="button" className="plain" onClick={() => changePlan({ lesson: null })}>
           {presentationTexts.stop}

@@ -8,7 +8,13 @@ import { getErrorMessage } from '../../engine/index.ts'
 import { isOwnTabHost } from '../base/state.ts'
 import { findShownPosition, isShownToRoom, toShownLesson } from '../lab/lessons/position.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import { chooseTrial, enterStep, findChosenTrial, leaveLesson } from '../lab/lessons/visit.ts'
+import {
+  chooseTrial,
+  enterStep,
+  findChosenTrial,
+  isLessonSimulated,
+  leaveLesson,
+} from '../lab/lessons/visit.ts'
 import { setSimulated, showScreen } from '../lab/page-actions.ts'
 import { findProtectedActivity } from '../lab/room/home.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
@@ -30,8 +36,12 @@ export function syncClassLesson(
       followHostPosition(room.lesson, previousState)
     // A lesson that is presented to the whole room trains in the room's tabs instead of simulating
     // workers.
-    if (isShownToRoom(lesson, room) && !isShownToRoom(previousState.lesson, previousState.room))
-      setSimulated(false)
+    if (
+      lesson &&
+      isShownToRoom(lesson, room) &&
+      !isShownToRoom(previousState.lesson, previousState.room)
+    )
+      setSimulated(isLessonSimulated(lesson))
   })
 }
 

@@ -1,57 +1,116 @@
-/* Brings the runs that a lesson compares back into its charts after a reload. */
+/*
+ * Makes the screen show the runs of the open lesson, and no others (lab/lessons/runs.ts). Their ids
+ * are kept for all tabs of this browser, so they outlast a reload, another lesson and a closed tab.
+ */
 
 import { logIgnored } from '../../engine/index.ts'
-import { TabMemory } from '../base/tab-memory.ts'
+import { crc32 } from '../../p2p/index.ts'
+import { isActive } from '../base/state.ts'
+import { browserStorage } from '../base/storage.ts'
+import { isShownToRoom } from '../lab/lessons/position.ts'
+import {
+  findTrialOfRun,
+  type LessonRun,
+  type LessonRunId,
+  listLessonRuns,
+  listLessonTrials,
+} from '../lab/lessons/runs.ts'
 import { restorePage } from '../lab/page-actions.ts'
-import { loadMetrics, loadStoredRun } from '../lab/past-runs/stored-runs.ts'
+import { loadMetrics, useStoredRuns } from '../lab/past-runs/stored-runs.ts'
 import { type LabState, useLab } from '../lab/store.ts'
-import { addPreviousRun, type EarlierRun } from '../record/past-runs/earlier-runs.ts'
+import {
+  createEarlierRun,
+  type EarlierRun,
+  MAX_COMPARED_RUNS,
+} from '../record/past-runs/earlier-runs.ts'
+import { getLineStyle } from '../record/past-runs/line-styles.ts'
 
-interface LessonRuns {
-  /** the lesson's id, or its encoded content if it is not built in */
-  lessonKey: string
-  letteredRuns: Pick<EarlierRun, 'id' | 'lineStyle' | 'isPinned'>[]
-  /** the run on screen, if it has finished */
-  finishedRunId?: string
+/** A class begins afresh, whatever its lecturer has rehearsed. */
+function toStorageKey({ lesson: position, room }: LabState): string | null {
+  if (!position) return null
+  const name =
+    position.code === null ? position.lesson.id : crc32(new TextEncoder().encode(position.code))
+  return `tabswarm-lesson-runs ${name}${isShownToRoom(position, room) ? ` ${room.name}` : ''}`
 }
 
-const rememberedRuns = new TabMemory<LessonRuns>('lessonRuns')
+const readRunIds = (key: string | null): LessonRunId[] =>
+  JSON.parse((key && browserStorage.getItem(key)) ?? '[]')
 
-const toLessonKey = ({ lesson }: LabState) => lesson && (lesson.code ?? lesson.lesson.id)
-
-export function keepLessonRunsAcrossReloads(): void {
-  const runsBeforeReload = rememberedRuns.get()
-  if (runsBeforeReload?.lessonKey === toLessonKey(useLab.getState()))
-    restoreRuns(runsBeforeReload).catch(logIgnored('storage', 'loading the runs of a lesson'))
-  useLab.subscribe((state, previousState) => {
-    const { earlierRuns, run, runIdBeforeLesson } = state
-    if (earlierRuns === previousState.earlierRuns && run?.phase === previousState.run?.phase) return
-    const lessonKey = toLessonKey(state)
-    if (lessonKey === null) return rememberedRuns.set(undefined)
-    const isFinished = run?.phase === 'finished' && run.id !== runIdBeforeLesson
-    rememberedRuns.set({
-      lessonKey,
-      letteredRuns: earlierRuns.map(({ id, lineStyle, isPinned }) => ({ id, lineStyle, isPinned })),
-      finishedRunId: isFinished ? run.id : undefined,
-    })
-  })
-}
-
-async function restoreRuns({ lessonKey, letteredRuns, finishedRunId }: LessonRuns): Promise<void> {
-  let earlierRuns: readonly EarlierRun[] = []
-  for (const letteredRun of letteredRuns) {
-    const [restoredRun] = await addStoredRun([], letteredRun.id)
-    if (restoredRun) earlierRuns = [...earlierRuns, { ...restoredRun, ...letteredRun }]
+/** @param clearScreen takes the run on screen away, unless it is still training */
+export function showLessonRuns(clearScreen: () => void): void {
+  let key: string | null = null
+  let shownRunId: string | undefined
+  const update = () => {
+    const state = useLab.getState()
+    const hasLessonChanged = key !== toStorageKey(state)
+    const hasRunChanged = shownRunId !== state.run?.id
+    key = toStorageKey(state)
+    shownRunId = state.run?.id
+    if (hasLessonChanged) restorePage({ lessonRunIds: readRunIds(key) })
+    if (hasLessonChanged || hasRunChanged) adoptOrClearRun(hasLessonChanged, clearScreen)
   }
-  // It gets the letter that it would have got at the start of the next run.
-  if (finishedRunId) earlierRuns = await addStoredRun(earlierRuns, finishedRunId)
-  const state = useLab.getState()
-  if (toLessonKey(state) === lessonKey && state.earlierRuns.length === 0)
-    restorePage({ earlierRuns })
+  useLab.subscribe((state, previous) => {
+    const hasChanged = (...names: (keyof LabState)[]) =>
+      names.some((name) => state[name] !== previous[name])
+    if (key && hasChanged('lessonRunIds'))
+      browserStorage.setItem(key, JSON.stringify(useLab.getState().lessonRunIds))
+    if (hasChanged('lesson', 'room', 'run')) update()
+    const hasRunMoved =
+      state.run?.id !== previous.run?.id || state.run?.phase !== previous.run?.phase
+    if (hasRunMoved || hasChanged('lesson', 'lessonRunIds')) drawRuns()
+  })
+  useStoredRuns.subscribe(drawRuns)
+  window.addEventListener('storage', (event) => {
+    if (key && event.key === key) restorePage({ lessonRunIds: readRunIds(key) })
+  })
+  update()
 }
 
-/** Adds nothing if the run has been deleted. */
-async function addStoredRun(earlierRuns: readonly EarlierRun[], id: string) {
-  const run = await loadStoredRun(id)
-  return run ? addPreviousRun(earlierRuns, run, await loadMetrics(run)) : earlierRuns
+/**
+ * A run that begins during the lesson is the lesson's, even with edited settings. So is the class's
+ * run that a student finds on joining. A recording that the user opens is left alone.
+ */
+function adoptOrClearRun(isLessonNew: boolean, clearScreen: () => void): void {
+  const { lesson: position, lessonRunIds, run, replay, room } = useLab.getState()
+  if (!position || !run || lessonRunIds.some(({ id }) => id === run.id)) return
+  if (replay && !isLessonNew) return
+  const simulated = run.simulation !== null
+  const isRunOfClass =
+    !replay &&
+    !simulated &&
+    isShownToRoom(position, room) &&
+    findTrialOfRun(position.lesson, { ...run, simulated }, position.step)
+  if (isRunOfClass || (isActive(run) && !isLessonNew))
+    restorePage({ lessonRunIds: [...lessonRunIds, { id: run.id, step: position.step }] })
+  else clearScreen()
+}
+
+let drawingCount = 0
+
+/** Gives the charts the lesson's curves. The run on screen has its own lines. */
+function drawRuns(): void {
+  const { lesson: position, lessonRunIds, run } = useLab.getState()
+  const { runs: storedRuns } = useStoredRuns.getState()
+  const drawing = ++drawingCount
+  if (!position) return
+  const stepLetters = listLessonTrials(position.lesson)
+    .filter(({ step }) => step === position.step)
+    .map(({ letterIndex }) => letterIndex)
+  const rankByStep = ({ letterIndex }: LessonRun) => Number(stepLetters.includes(letterIndex))
+  const drawnRuns = listLessonRuns(position.lesson, lessonRunIds, run, storedRuns ?? [])
+    .filter(({ id }) => id !== run?.id)
+    .sort((a, b) => rankByStep(a) - rankByStep(b))
+    .slice(-MAX_COMPARED_RUNS)
+  Promise.all(drawnRuns.reverse().map(loadCurves)).then(
+    (earlierRuns) => drawing === drawingCount && restorePage({ earlierRuns: earlierRuns.flat() }),
+    logIgnored('storage', 'loading the runs of a lesson'),
+  )
+}
+
+async function loadCurves({ id, letterIndex }: LessonRun): Promise<EarlierRun[]> {
+  const lineStyle = getLineStyle(letterIndex)
+  const drawnRun = useLab.getState().earlierRuns.find((run) => run.id === id)
+  if (drawnRun) return [{ ...drawnRun, lineStyle }]
+  const run = useStoredRuns.getState().runs?.find((run) => run.id === id)
+  return run ? [createEarlierRun(run, await loadMetrics(run), lineStyle, { isPinned: false })] : []
 }

@@ -45,6 +45,7 @@ import { forbidFaultsInLockedRoom } from '../lab/room/lock.ts'
 import { TAB_NAME_STORAGE_KEY } from '../lab/room/room-actions.ts'
 import { hasWebRtc, syncLinksToStore, syncRoomToStore } from '../lab/room/room-on-screen.ts'
 import { watchDatasets } from '../lab/run/data-sets.ts'
+import { clearEndedRun } from '../lab/run/reset-screen.ts'
 import { syncRunToStore } from '../lab/run/run-on-screen.ts'
 import { yieldToSiblingTabs } from '../lab/run/sibling-tabs.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
@@ -63,7 +64,7 @@ import { syncClassLesson } from '../lessons/follow-class.ts'
 import { readInvalidFields, readRunTabs, setRoomInUrl, syncUrlWithStore } from './address.ts'
 import { logPageEvents } from './event-log.ts'
 import { showInitialScreen } from './first-visit.ts'
-import { keepLessonRunsAcrossReloads } from './lesson-runs.ts'
+import { showLessonRuns } from './lesson-runs.ts'
 import { syncPageTitle } from './page-title.ts'
 import { keepScreenOn } from './screen-lock.ts'
 import { loadSettings } from './settings.ts'
@@ -92,7 +93,6 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   await showInitialScreen(address)
   // The list of runs may be long, so the first screen does not wait for it.
   void watchStoredRuns()
-  keepLessonRunsAcrossReloads()
 
   const trainingThread = startTrainingThread(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
@@ -112,6 +112,7 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   warmUpOnRequest(trainingThread)
   syncRoomToStore(tab, roomIdentity)
   syncRunToStore(coordinator, simulation, () => syncLinksToStore(tab))
+  showLessonRuns(() => clearEndedRun(coordinator, simulation))
   syncPageTitle()
   if (hasWebRtc) monitorConnections(room, iceServers)
   else reportMissingWebRtc()
@@ -164,6 +165,7 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
   )
   const simulation = new SimulatedRun({ trainingThread, datasetsUrl })
   syncRunToStore(tab.coordinator, simulation, () => {})
+  showLessonRuns(() => clearEndedRun(tab.coordinator, simulation))
   return {
     actions: createActions(tab, simulation, trainingThread, async () => false),
     tab,

@@ -104,7 +104,13 @@ const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 export function Conclusion() {
   const run = useLab((state) => state.run)
   const finalPhase = useLab(getShownOutcome)
-  const storedRuns = useStoredRuns(({ runs }) => runs)
+  const allRuns = useStoredRuns(({ runs }) => runs)
+  const lessonRunIds = useLab(({ lesson, lessonRunIds }) => lesson && lessonRunIds)
+  // A lesson compares only its own runs.
+  const storedRuns = useMemo(
+    () => allRuns?.filter((run) => lessonRunIds?.some(({ id }) => id === run.id) ?? true),
+    [allRuns, lessonRunIds],
+  )
   const { metrics, revision } = useLiveMetrics(countEvaluations)
   // Recordings may lack the shards, which are then derived from the settings.
   const { shards: derivedShards } = usePlannedShards(

@@ -12,12 +12,13 @@ import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'
 import { findLesson } from './library/index.ts'
 import type { LessonPosition } from './schema.ts'
-import { type LessonStep, listTrialConfigs } from './schema.ts'
+import { isAssignment, type LessonStep, listTrialConfigs } from './schema.ts'
 
-export const getLessonStep = ({ lesson, step }: LessonPosition): LessonStep => lesson.steps[step]
+export const getLessonStep = ({ lesson, step }: Omit<LessonPosition, 'code'>): LessonStep =>
+  lesson.steps[step]
 
 /** Returns the form's values for each trial of the step. The step begins with the first. */
-export function listTrialDrafts(position: LessonPosition): Draft[] {
+export function listTrialDrafts(position: Omit<LessonPosition, 'code'>): Draft[] {
   return listTrialConfigs(position.lesson, getLessonStep(position)).map((config) =>
     findMinimalDraft(config),
   )
@@ -37,13 +38,16 @@ export function isShownToRoom(
 
 /**
  * Whether this tab only follows the lesson that the host shows. In an unlocked room, every tab may
- * control the lesson, so none is a mere follower.
+ * control the lesson, so none is a mere follower. An assignment is done at one's own pace.
  */
 export const isFollowingHostLesson = ({
   lesson,
   room,
 }: Pick<LabState, 'lesson' | 'room'>): boolean =>
-  isShownToRoom(lesson, room) && isLockedByOtherTab(room)
+  lesson !== null &&
+  !isAssignment(lesson.lesson) &&
+  isShownToRoom(lesson, room) &&
+  isLockedByOtherTab(room)
 
 /** Whether this tab is the host of others, so that it can show them a lesson. */
 export const canLeadLesson = ({ room }: Pick<LabState, 'room'>): boolean =>

@@ -29,9 +29,14 @@ export const lessonTexts = {
     missing: (label: string) => `Run “${label}” first: it is what this lesson compares.`,
     goToMissingRun: (step: number) => `Go to step ${step}`,
     conclusion: 'What this lesson has shown',
+    conclusionWithWorkers: (workers: number) => `What this lesson shows with ${workers} workers`,
+    conclusionWaits: (label: string) =>
+      `The conclusion appears when “${label}” has run to its end.`,
+    resultColumns: ['Your runs', 'Averaged model', 'Local models', 'Upload'],
+    diverged: 'diverged',
+    beginAfresh: 'Begin afresh',
     trackingRound:
       'One round of gossip with tracking. Each worker steps along its gradient plus its correction. Neighbors exchange models and trackers. Each averages both, and its correction grows by the difference between the averaged tracker and its own.',
-    conclusionAnyway: 'Read the conclusion anyway',
     previous: 'Previous',
     next: 'Next',
     finish: 'Finish',
@@ -42,6 +47,8 @@ export const lessonTexts = {
   presentation: {
     show: 'Show this lesson in every tab',
     leads: (tabs: number) => `All ${tabs} tabs show this lesson and train together. You lead.`,
+    hasAssignment: (tabs: number) =>
+      `All ${tabs} tabs show this assignment. Each trains its own runs.`,
     fewTabs: (tabs: number, workers: number) =>
       `The lesson was written for ${workers} workers. With ${tabs}, each may average with all the others, so that all end up knowing the same. Let more tabs join.`,
     figuresDiffer: (tabs: number, workers: number) =>

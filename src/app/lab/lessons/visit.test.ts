@@ -1,9 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION } from '../../../engine/index.ts'
-import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
-import { createFinishedRun } from '../../record/past-runs/finished-run.fixture.ts'
-import { compareWithNext } from '../past-runs/compare.ts'
 import { useLab } from '../store.ts'
 import { parseLesson } from './schema.ts'
 import {
@@ -55,16 +51,6 @@ it('puts the lab in the state of the step, and leaves it there', () => {
   leaveLesson()
   expect(useLab.getState()).toMatchObject({ lesson: null, draft: { workers: '3', alpha: '2' } })
   expect(getShownControls(useLab.getState())).toBeNull()
-})
-
-it('compares only runs that began since it was opened', () => {
-  const metrics = createMetricsStore([evaluationEvent(0, 10, {})])
-  compareWithNext(createFinishedRun('older'), metrics)
-  useLab.setState({ run: createFinishedRun('old') })
-  openLesson(lesson)
-  compareWithNext(createFinishedRun('old'), metrics)
-  compareWithNext(createFinishedRun('new'), metrics)
-  expect(useLab.getState().earlierRuns.map(({ id }) => id)).toEqual(['new'])
 })
 
 it('finds the trial whose settings are in the form', () => {

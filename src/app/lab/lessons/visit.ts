@@ -7,29 +7,25 @@ import { leaveStartPage } from '../page-actions.ts'
 import { checkRunDraft } from '../run/check-run.ts'
 import { type LabState, useLab } from '../store.ts'
 import { getLessonStep, isShownToRoom, listTrialDrafts } from './position.ts'
-import type { ControlName, Lesson, LessonPosition } from './schema.ts'
+import { type ControlName, isAssignment, type Lesson, type LessonPosition } from './schema.ts'
 
 /**
  * Opens a lesson at its first step.
  * @param code the encoded lesson, if it comes from a link
  */
 export function openLesson(lesson: Lesson, code: string | null = null): void {
-  // The charts of a lesson compare only its own runs, so the earlier ones are cleared.
-  useLab.setState(({ run }) => ({
-    showsAllControls: false,
-    earlierRuns: [],
-    runIdBeforeLesson: run?.id ?? null,
-  }))
+  useLab.setState({ showsAllControls: false })
   enterStep({ lesson, step: 0, code })
   leaveStartPage()
 }
 
 /**
  * Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees
- * uses the room's tabs instead.
+ * uses the room's tabs instead, except for an assignment, whose runs have fixed workers.
  */
 export const isLessonSimulated = (position: LessonPosition) =>
-  position.lesson.simulated && !isShownToRoom(position, useLab.getState().room)
+  position.lesson.simulated &&
+  (isAssignment(position.lesson) || !isShownToRoom(position, useLab.getState().room))
 
 /** Applies the step's settings, axis and view. Does not stop a run. */
 export function enterStep(position: LessonPosition): void {

@@ -22,8 +22,10 @@ import { pastRunTexts } from './texts.ts'
  * user.
  */
 export async function toggleComparison(run: ArchivedRun): Promise<void> {
-  const isCompared = useLab.getState().earlierRuns.some(({ id }) => id === run.id)
-  if (isCompared) return endComparison(run.id)
+  const { earlierRuns, lesson, lessonRunIds } = useLab.getState()
+  if (earlierRuns.some(({ id }) => id === run.id)) return endComparison(run.id)
+  if (lesson)
+    return useLab.setState({ lessonRunIds: [...lessonRunIds, { id: run.id, step: lesson.step }] })
   const metrics = await loadMetrics(run)
   if (metrics.evaluationCount === 0)
     addToLog('warning', pastRunTexts.storedRuns.notEvaluated(run.name))
@@ -48,25 +50,26 @@ export async function compareOnlyRuns(runs: readonly ArchivedRun[]): Promise<voi
   }
 }
 
-/** Removes the lines of a run from the charts. */
+/** Removes the lines of a run from the charts, and so from the open lesson. */
 export function endComparison(id: string): void {
-  useLab.setState(({ earlierRuns }) => ({
+  useLab.setState(({ earlierRuns, lessonRunIds }) => ({
     earlierRuns: earlierRuns.filter((other) => other.id !== id),
+    lessonRunIds: lessonRunIds.filter((other) => other.id !== id),
   }))
 }
 
 /** Removes the lines of all earlier runs from the charts. Can be undone. */
 export const endComparisons = (): void =>
-  changeWithUndo(useLab, { earlierRuns: [] }, chartTexts.runs.cleared)
+  changeWithUndo(useLab, { earlierRuns: [], lessonRunIds: [] }, chartTexts.runs.cleared)
 
 /**
  * Keeps the curves of the run on screen in the charts when the next run replaces it. Logs a message
  * if that evicts another run, or if there is no room for this one.
  */
 export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: MetricsStore): void {
-  const { earlierRuns, runIdBeforeLesson } = useLab.getState()
-  // A lesson compares only its own runs.
-  if (run.id === runIdBeforeLesson) return
+  const { earlierRuns, lesson } = useLab.getState()
+  // A lesson draws its own runs (session/lesson-runs.ts).
+  if (lesson) return
   const updatedRuns = addPreviousRun(earlierRuns, run, metrics)
   useLab.setState({ earlierRuns: updatedRuns })
   const evictedRun = earlierRuns.find((other) => !updatedRuns.includes(other))

@@ -15,15 +15,29 @@ import { useLab } from '../store.ts'
 import { restoreDefaults } from './first-settings.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
-/** Clears the charts, and resets the form to its defaults or to the current step of a lesson. */
-export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRun): void {
-  const undo = rememberScreen()
+/** Takes the run on screen away, unless it is still training. */
+export function clearEndedRun(coordinator: RunCoordinator, simulation: SimulatedRun): void {
   leaveReplay()
   coordinator.forgetEndedRun()
   simulation.forget()
-  restorePage({ urlProblems: [], settingsNotes: [], earlierRuns: [], runTabs: null })
+}
+
+/**
+ * Clears the charts, and resets the form to its defaults. An open lesson begins afresh instead. No
+ * run is deleted.
+ */
+export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRun): void {
+  const undo = rememberScreen()
+  clearEndedRun(coordinator, simulation)
+  restorePage({
+    urlProblems: [],
+    settingsNotes: [],
+    earlierRuns: [],
+    lessonRunIds: [],
+    runTabs: null,
+  })
   const { lesson } = useLab.getState()
-  if (lesson) enterStep(lesson)
+  if (lesson) enterStep({ ...lesson, step: 0 })
   else restoreDefaults()
   offerUndo(headerTexts.controls.wasReset, undo)
 }
@@ -33,11 +47,13 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
  */
 function rememberScreen(): () => void {
   const { draft, simulated, runTabs, urlProblems, earlierRuns, view, xAxis } = useLab.getState()
+  const { lesson, lessonRunIds } = useLab.getState()
   const results = captureResults()
   return () => {
     if (results && !isActive(useLab.getState().run))
       openReplay(results.run, results.metrics, results.insight)
     restorePage({ draft, simulated, runTabs, urlProblems, earlierRuns, view, xAxis })
+    restorePage({ lesson, lessonRunIds })
   }
 }
 

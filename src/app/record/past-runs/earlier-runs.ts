@@ -110,7 +110,7 @@ export function addPreviousRun(
     : earlierRuns
 }
 
-const createEarlierRun = (
+export const createEarlierRun = (
   { id, config }: RunIdentity,
   metrics: MetricsStore,
   lineStyle: RunLineStyle,

@@ -25,6 +25,14 @@ export const runLineStyles: readonly RunLineStyle[] = [
   { letter: 'F', color: 'var(--earlier-5)', dash: '10 2 2 2 2 2 2 2' },
 ]
 
+const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'
+
+/** Returns the style of the letter at this place in the alphabet. After F, the looks repeat. */
+export const getLineStyle = (index: number): RunLineStyle => ({
+  ...runLineStyles[index % runLineStyles.length],
+  letter: LETTERS[index] ?? String(index + 1),
+})
+
 /**
  * Returns a style with the first unused letter, or undefined if all are taken. Runs that differ
  * only in their seed share a color, as they share a row in a comparison.

@@ -5,14 +5,15 @@
 
 import { getFieldLabel } from '../../../app/api/base.ts'
 import { chartTexts } from '../../../app/api/charts.ts'
+import { checkRunDraft } from '../../../app/api/lab.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
-import { findStepRuns, type LessonTrial } from '../../../app/api/lessons.ts'
+import { type LessonTrial, listLessonTrials } from '../../../app/api/lessons.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { type ComparedField, hasDiverged, listDifferingFields } from '../../../app/api/records.ts'
 import { parseChoices, type RunConfig, usesClientSampling } from '../../../engine/index.ts'
 import { handInTexts } from './texts.ts'
 
-export interface AssignmentRow extends LessonTrial {
+export interface AssignmentRow extends Pick<LessonTrial, 'step' | 'trial' | 'label'> {
   /** its place in the table */
   index: number
   /** the settings as text, which are the same in every tab and in every file */
@@ -31,10 +32,12 @@ export function listAssignmentRows(lesson: Lesson): readonly AssignmentRow[] {
   if (cachedRows) return cachedRows
   const rows = new Map<string, AssignmentRow>()
   // A trial is one of the runs that a step offers. A draft is only a starting point for editing.
-  for (const step of lesson.steps.keys())
-    for (const { trial, config, isDraft } of findStepRuns({ lesson, step, code: null }))
-      if (config && !isDraft && !rows.has(toRowKey(config)))
-        rows.set(toRowKey(config), { ...trial, index: rows.size, key: toRowKey(config), config })
+  for (const { step, trial, label, draft, isDraft } of listLessonTrials(lesson)) {
+    const { config } = checkRunDraft(draft, null)
+    if (!config || isDraft) continue
+    const key = toRowKey(config)
+    if (!rows.has(key)) rows.set(key, { step, trial, label, index: rows.size, key, config })
+  }
   const rowList = [...rows.values()]
   rowCache.set(lesson, rowList)
   return rowList

@@ -110,5 +110,5 @@ export const attackerLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Impossible numbers are easy to reject, but a single worker that sends plausible, wrong ones ruined gossip: about 30 % instead of 90 %. Clipping protected the others at almost no cost here. The median also withstood the attack, but cost accuracy even when nobody attacked. So a defense has to suit the method and the data.',
+    'Impossible numbers are easy to reject, but a single worker that sends plausible, wrong ones ruined gossip. Clipping protected the others at almost no cost here. The median also withstood the attack, but cost accuracy even when nobody attacked. So a defense has to suit the method and the data.',
 }

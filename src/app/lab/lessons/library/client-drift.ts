@@ -109,7 +109,7 @@ export const clientDriftLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Working alone for longer saves bytes and costs accuracy: with 24 steps between two averages, the runs took a 24th of the bytes and ended at 44 to 61 % instead of about 90 %. With nearly even shards, the same 24 steps ended at about 80 %. So the more the workers’ data differs, the more often they have to exchange.',
+    'Working alone for longer saves bytes and costs accuracy. With nearly even shards, the same 24 steps between two averages cost much less. So the more the workers’ data differs, the more often they have to exchange.',
 }
 
 export const clientDriftOnCifar = createCifarEdition(clientDriftLesson, {
@@ -132,5 +132,5 @@ export const clientDriftOnCifar = createCifarEdition(clientDriftLesson, {
     },
   ],
   conclusion:
-    'Working alone for longer saves bytes and costs accuracy: with 24 steps between two averages, the runs took a 24th of the bytes and ended at 29 to 36 % instead of about 44 %. With nearly even shards, the same 24 steps ended at about 40 %. So the more the workers’ data differs, the more often they have to exchange.',
+    'Working alone for longer saves bytes and costs accuracy. With nearly even shards, the same 24 steps between two averages cost less. So the more the workers’ data differs, the more often they have to exchange.',
 })

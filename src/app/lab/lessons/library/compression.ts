@@ -123,5 +123,5 @@ export const compressionLesson: LessonInput = {
     },
   ],
   conclusion:
-    'One number in 100 is enough, if the rest is kept for later: GMC came within 3 points of sending everything, for 0.4 MB instead of 28. It matters whose momentum is compressed. With very different shards, the workers’ own momenta (DGC) need much smaller steps, and still end 1 to 8 points behind.',
+    'One number in 100 is enough, if the rest is kept for later: GMC comes close to sending everything. It matters whose momentum is compressed. With very different shards, the workers’ own momenta (DGC) need much smaller steps, and still end behind.',
 }

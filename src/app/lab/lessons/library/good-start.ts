@@ -78,5 +78,5 @@ export const pretrainingLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Where the workers start mattered more than how many photos they had: about 30 % for 9.2 MB from scratch, and about 80 % for 0.3 MB with a good start. It is not free. Each device downloads the network once, which is 22 MB, and somebody else has paid for training it.',
+    'Where the workers start mattered more than how many photos they had. A good start is not free, though. Each device downloads the network once, which is 22 MB, and somebody else has paid for training it.',
 }

@@ -81,5 +81,5 @@ export const gossipLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Without communication, models drift apart. Gossip holds them together, although no worker ever sees all of them: the consensus distance stayed at 0.22 on the ring instead of 0.8, and at 0.14 with twice as many links. Every link costs bytes, so a good graph brings models together with few links. That is what the spectral gap measures.',
+    'Without communication, models drift apart. Gossip holds them together, although no worker ever sees all of them. The more links, the smaller the consensus distance. Every link costs bytes, so a good graph brings models together with few links. That is what the spectral gap measures.',
 }

@@ -103,7 +103,7 @@ export const gradientTrackingLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Full gradient tracking brings the workers close to the averaged model, for twice the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 5 points over D-SUM with the same bytes, and the workers by 5 to 10. The “Compare” view has all four runs in one table.',
+    'Full gradient tracking brings the workers close to the averaged model, for twice the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model, with the same bytes as D-SUM.',
 }
 
 export const gradientTrackingOnCifar = createCifarEdition(gradientTrackingLesson, {
@@ -126,5 +126,5 @@ export const gradientTrackingOnCifar = createCifarEdition(gradientTrackingLesson
     },
   ],
   conclusion:
-    'Full gradient tracking keeps the models together, but in a short run it is not worth twice the bytes. Quasi-global momentum with a small dose of tracking sends no extra vector, and for the same bytes, its averaged model ends 2 to 9 points ahead of GT-DSUM. The “Compare” view has all four runs in one table.',
+    'Full gradient tracking keeps the models together, but in a short run it is not worth twice the bytes. Quasi-global momentum with a small dose of tracking sends no extra vector, and for the same bytes, its averaged model ends ahead of GT-DSUM.',
 })

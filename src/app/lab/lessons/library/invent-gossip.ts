@@ -124,5 +124,5 @@ export const inventGossipLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Three lines, and six workers with very different pictures learn one model: mixing holds them together, momentum makes them fast, and a correction takes away what pulls each of them to its own data. With this rule the workers reached about 91 % where plain momentum and gossip left them at 70 %.',
+    'Three lines, and six workers with very different pictures learn one model: mixing holds them together, momentum makes them fast, and a correction takes away what pulls each of them to its own data.',
 }

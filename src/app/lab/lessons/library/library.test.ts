@@ -55,6 +55,9 @@ describe.each([...listLessons(), ...listCifarEditions()])('$id', (lesson) => {
 
   it('says in every step what to watch, and unless that is asked, what was seen; offers no trial twice', () => {
     expect(lesson.conclusion !== undefined).toBe(!isAssignment(lesson))
+    expect(lesson.conclusion ?? '', 'figures come from the user’s runs').not.toMatch(
+      /\d (%|points)/,
+    )
     for (const step of lesson.steps) {
       expect(step.watch, step.title).toBeDefined()
       expect(step.seen !== undefined, step.title).toBe(!isAssignment(lesson))

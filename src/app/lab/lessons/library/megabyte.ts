@@ -96,5 +96,5 @@ export const communicationCostLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Most of the bytes buy little. Ten local steps reached about 95 % for a tenth of the full price, and GMC for about a fiftieth. Sparse signs with D-Muon reached about 99 % for little more. 16-bit values halved the bytes and cost no accuracy. Which saving is best depends on the data: compare again with a smaller α.',
+    'Most of the bytes buy little. Local steps keep most of the accuracy for a small part of the full price, and GMC for less still. Sparse signs with D-Muon are more accurate for little more. 16-bit values halve the bytes and cost no accuracy. Which saving is best depends on the data: compare again with a smaller α.',
 }

@@ -85,7 +85,7 @@ export const momentumLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Memory is worth more than large steps. With the same number of steps and bytes, plain SGD ended at 39 to 55 %, heavy ball at 76 to 89 %, and Nesterov at 89 to 96 %. Steps ten times as large, but without memory, were always behind heavy ball.',
+    'Memory is worth more than large steps. With the same number of steps and bytes, heavy ball is far ahead of plain SGD, and Nesterov further still. Steps ten times as large, but without memory, stay behind heavy ball.',
 }
 
 export const momentumOnCifar = createCifarEdition(momentumLesson, {
@@ -109,5 +109,5 @@ export const momentumOnCifar = createCifarEdition(momentumLesson, {
     },
   ],
   conclusion:
-    'Momentum gained 9 to 15 points over plain SGD at the same rate, and Nesterov about one more. But plain SGD with ten times the rate did almost as well. So when you compare two methods, tune the learning rate of each.',
+    'Momentum is far ahead of plain SGD at the same rate, and Nesterov a little further. But plain SGD with ten times the rate did almost as well. So when you compare two methods, tune the learning rate of each.',
 })

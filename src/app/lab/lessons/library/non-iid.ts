@@ -80,7 +80,7 @@ export const nonIidLesson: LessonInput = {
     },
   ],
   conclusion:
-    'The same pictures teach less when they are divided unevenly: the averaged model fell from about 90 % to between 55 and 78 %. Workers that average after every step instead of every fourth make up for much of that, with about 80 %. With everyone linked, about 95 % are possible even with α = 0.1. So uneven data costs accuracy, or bytes.',
+    'The same pictures teach less when they are divided unevenly. Workers that average after every step instead of every fourth make up for much of that, and with everyone linked, even α = 0.1 costs little. So uneven data costs accuracy, or bytes.',
 }
 
 export const nonIidOnCifar = createCifarEdition(nonIidLesson, {
@@ -104,5 +104,5 @@ export const nonIidOnCifar = createCifarEdition(nonIidLesson, {
     },
   ],
   conclusion:
-    'The same photos teach less when they are divided unevenly: the averaged model lost 5 to 12 points. Averaging more often with two neighbors did not mend that. Linking everyone did, for ten times the bytes. The next lesson shows a cure that needs no more links.',
+    'The same photos teach less when they are divided unevenly. Averaging more often with two neighbors did not mend that. Linking everyone did, for ten times the bytes. The next lesson shows a cure that needs no more links.',
 })

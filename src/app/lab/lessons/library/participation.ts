@@ -73,5 +73,5 @@ export const participationLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Few phones in a round make it cheap, but the model then swings between what they know: half of them cost about ten points here, and one alone more than half of what was learned. A momentum on the server makes up for the half that is asleep, without sending more.',
+    'Few phones in a round make it cheap, but the model then swings between what they know: half of them cost some accuracy, and one alone much of what was learned. A momentum on the server makes up for the half that is asleep, without sending more.',
 }

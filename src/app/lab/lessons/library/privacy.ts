@@ -74,5 +74,5 @@ export const privacyLesson: LessonInput = {
     },
   ],
   conclusion:
-    'A gradient can give away a picture, even if the picture itself is never sent. Masks hide every gradient in a sum, and cost no accuracy. Noise also limits what the sum gives away, and that costs accuracy: about 85 % instead of nearly 100 % at ε = 6.6, and at ε = 1.4 the model learned next to nothing.',
+    'A gradient can give away a picture, even if the picture itself is never sent. Masks hide every gradient in a sum, and cost no accuracy. Noise also limits what the sum gives away, and that costs accuracy. With a small ε, the model learns next to nothing.',
 }

@@ -105,5 +105,5 @@ export const labelSkewOnCifar = createCifarEdition(labelSkewLesson, {
     },
   ],
   conclusion:
-    'Uneven photos cost gossip 7 to 13 points. Workers that remember how their neighbors moved them win most of that back, without sharing a photo or sending more.',
+    'Uneven photos cost gossip much accuracy. Workers that remember how their neighbors moved them win most of that back, without sharing a photo or sending more.',
 })

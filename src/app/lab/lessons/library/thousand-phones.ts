@@ -97,5 +97,5 @@ export const crossDeviceLesson: LessonInput = {
     },
   ],
   conclusion:
-    'A model can learn from phones that it hardly ever hears: ten of a thousand in each round were enough for about 80 %. It gets hard when people differ, because ten phones never stand for all. More work on each phone, more phones, or a memory on the server make up for that. Listening only to those who are served worst did not.',
+    'A model can learn from phones that it hardly ever hears: ten of a thousand in each round are enough. It gets hard when people differ, because ten phones never stand for all. More work on each phone, more phones, or a memory on the server make up for that. Listening only to those who are served worst did not.',
 }

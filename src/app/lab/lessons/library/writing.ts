@@ -82,5 +82,5 @@ export const languageModelLesson: LessonInput = {
     },
   ],
   conclusion:
-    'Together, six workers learned in 200 steps what took each of them 600 alone. For that they need not talk after every step, nor send whole numbers: with SparseLoCo they talked 60 times in 600 steps, sent a hundredth of the bytes, and reached 2.4 bits a character instead of 2.7. More steps make better sentences: leave the lesson and press “Write together”.',
+    'Together, six workers learned in 200 steps what took each of them 600 alone. For that they need not talk after every step, nor send whole numbers: with SparseLoCo they talked 60 times in 600 steps, sent a small part of the bytes, and still wrote better. More steps make better sentences: leave the lesson and press “Write together”.',
 }

@@ -42,11 +42,7 @@ function ManualRuns() {
   const [scope, setScope] = useState<keyof typeof texts.scopes>('charts')
   const storedRuns = useStoredRuns(({ runs }) => runs)
   const chartedRunIds = useLab(
-    useShallow(({ run, earlierRuns, runIdBeforeLesson, lesson }) =>
-      [run, ...earlierRuns]
-        .map((shownRun) => shownRun?.id)
-        .filter((id) => !lesson || id !== runIdBeforeLesson),
-    ),
+    useShallow(({ run, earlierRuns }) => [run, ...earlierRuns].map((shownRun) => shownRun?.id)),
   )
   const curves = useAwaited(
     useMemo(
