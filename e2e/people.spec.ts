@@ -136,10 +136,15 @@ test('a class belongs to the teacher’s browser through a closed tab and restar
   await expect(new Tab(ada).start(quickRun, { simulated: false })).rejects.toThrow('is locked')
   const restarted = await (await browser.newContext({ storageState })).newPage()
   await restarted.goto(server.address)
-  await press(restarted, 'Lead a class')
   await press(restarted, `Back to class “${code}”`)
   await expectHosts(['Teacher'])
-  await expect(restarted.getByText('One pupil is here')).toBeVisible()
+  await expect(lessonOf(restarted), 'the class goes on with its lesson').toBeVisible()
+  await expect(lessonOf(ada)).toContainText('The host of this room leads the lesson.')
+
+  await ada.close({ runBeforeUnload: true })
+  const adaAgain = await ada.context().newPage()
+  await adaAgain.goto(classAddress)
+  await expect(banner(adaAgain).first()).toContainText('you are Ada ·')
 })
 
 test('pupils get into a class however they type its code, and wait; the code stays in sight, and a wrong one says so', async ({

@@ -57,7 +57,6 @@ export {
   enterRoom,
   findProtectedActivity,
   generateRoomCode,
-  toRoomAddressUnlessHome,
 } from '../lab/room/home.ts'
 export { createInvitation, type Invitation } from '../lab/room/invitation.ts'
 export { LOCKED_CLASS_KEY } from '../lab/room/lock.ts'

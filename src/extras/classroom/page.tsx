@@ -12,8 +12,7 @@ import { lazyExport, waitForState } from '../../app/api/lab.ts'
 import { getLessonStep, isAssignment } from '../../app/api/lessons.ts'
 import { HeaderCodeButton, LeadClassButton } from './class/ClassDialog.tsx'
 import { initializeClass, isPupilIn, isTeacherIn } from './class/classes.ts'
-import { keepComposerOpenAcrossReloads } from './composer/open-composer.ts'
-import { openComposer } from './page-actions.ts'
+import { keepOpenAcrossReloads, openComposer } from './page-actions.ts'
 
 declare module '../../app/lab/page-state.ts' {
   interface Screens {
@@ -31,6 +30,8 @@ const texts = { compose: 'Share as lessonâ€¦', check: 'Check what was handed inâ
 
 const importSubmissions = () => import('./assignments/handed-in.ts')
 const importClassStart = () => import('./class/ClassStart.tsx')
+const openCheck = () =>
+  void importSubmissions().then(({ openSubmissionCheck }) => openSubmissionCheck())
 const hasAssignment = ({ lesson }: PageState) => lesson !== null && isAssignment(lesson.lesson)
 
 export const classroomPage: PageExtra = {
@@ -76,13 +77,7 @@ export const classroomPage: PageExtra = {
       Content: () => (
         <>
           <Menu.Item onClick={openComposer}>{texts.compose}</Menu.Item>
-          <Menu.Item
-            onClick={() =>
-              void importSubmissions().then(({ openSubmissionCheck }) => openSubmissionCheck())
-            }
-          >
-            {texts.check}
-          </Menu.Item>
+          <Menu.Item onClick={openCheck}>{texts.check}</Menu.Item>
         </>
       ),
     },
@@ -122,7 +117,10 @@ export const classroomPage: PageExtra = {
   ],
   /** While this holds, runs that other people start leave this tab out. */
   isOccupied: ({ composing, view }) => composing || view === 'assignment',
-  beforeRoom: keepComposerOpenAcrossReloads,
+  beforeRoom() {
+    keepOpenAcrossReloads('composing', openComposer)
+    keepOpenAcrossReloads('checking', openCheck)
+  },
   start({ tab, actions }) {
     if (isEmbedded) return
     initializeClass(actions)

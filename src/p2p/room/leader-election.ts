@@ -38,10 +38,10 @@ export class LeaderElection {
   /** Tabs that send a host's messages while this page follows another host, and since when. */
   private suspectedSinceS = new Map<PeerId, number>()
   /**
-   * Former hosts, and tabs that this page has asked to be its host. They never become suspects,
-   * because their messages may still be in flight.
+   * Former hosts, the room's owner, and tabs that this page has asked to be its host. They never
+   * become suspects, because their messages may still be in flight.
    */
-  readonly exemptFromSuspicion = new Set<PeerId>()
+  private readonly exemptFromSuspicion = new Set<PeerId>()
   /** The successor while the host is lost, and when it last showed a sign of life. */
   private awaitedSuccessor: { id: PeerId; sinceS: number } | null = null
   /** Tabs whose channel has ended or did not open. */
@@ -75,6 +75,11 @@ export class LeaderElection {
     }
     this.suspectedSinceS.delete(hostId)
     if (this.links.has(hostId) || hostId === this.selfId) this.hostLoss = null
+  }
+
+  trust(id: PeerId): void {
+    this.exemptFromSuspicion.add(id)
+    this.suspectedSinceS.delete(id)
   }
 
   addFollower(id: PeerId, report: unknown): void {

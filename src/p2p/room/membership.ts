@@ -229,7 +229,7 @@ export class Membership {
   private sendJoinRequest(session: PeerSession | undefined): void {
     this.joinSession = session
     if (!session) return
-    this.election.exemptFromSuspicion.add(session.peer)
+    this.election.trust(session.peer)
     const { term, claim, locked } = this.document
     this.revealedSecret = this.host ? null : this.options.claim.findSecretToReveal(this.document)
     session.send({
@@ -318,7 +318,7 @@ export class Membership {
     const { selfId, links, claim, recall, maxTabs, onChange, onTabLost } = this.options
     recall.adoptStoredSecret()
     // This page's latest changes to its own entry may not have reached the former host.
-    const document = withTab(inheritedDocument, selfId, this.ownTab)
+    const document = withTab(this.restoreClassPlan(inheritedDocument), selfId, this.ownTab)
     const { followerReports, unreachableIds } = this.election
     this.election.onHostConfirmed(null, selfId)
     const host = new Host(
@@ -343,6 +343,13 @@ export class Membership {
     this.setState('joined', document, host)
     this.rendezvous.acquire()
     onChange()
+  }
+
+  /** A class that was founded anew, because all had left or reloaded, gets its owner's plan back. */
+  private restoreClassPlan(document: RoomDocument): RoomDocument {
+    const { formerDocument } = this.options.recall
+    if (document.claim !== VACANT_CLAIM || !formerDocument) return document
+    return { ...document, plan: this.lockGuard.filterPlan(formerDocument.plan, document.plan) }
   }
 
   private advanceElection(): void {
@@ -486,7 +493,11 @@ export class Membership {
    * host and joins the owner.
    */
   private onRecall(session: PeerSession, proof: string): void {
-    if (!this.recallPass.acceptRecall(proof, session.peer, this.document.host)) return
+    if (!this.recallPass.isFromOwner(proof, session.peer)) return
+    // Tabs follow the call one by one, so the owner may act as host before this page has followed.
+    this.election.trust(session.peer)
+    const host = this.election.isHostLost ? null : this.document.host
+    if (!this.recallPass.acceptRecall(session.peer, host)) return
     this.lockGuard.forgetOwner()
     session.send({ type: 'recalled' })
     if (this.host) this.mergeInto(session.peer)

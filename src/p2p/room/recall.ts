@@ -22,6 +22,8 @@ const RECALL_PERIOD_S = { from: 10, to: 120 }
  * without interrupting its run.
  */
 const IGNORED_RECALLS = 15
+/** A tab that has lost its host waits only as long as an honest election takes. */
+const IGNORED_RECALLS_WITHOUT_HOST = 5
 
 /**
  * The passes are derived from this secret. Unlike the secrets behind a tab's id and its claim to be
@@ -158,21 +160,21 @@ export class RecallPass {
       this.ownerPass = { pass: offeredPass.pass, owner: senderId, recallCount: 0 }
   }
 
+  isFromOwner(proof: string, caller: PeerId): boolean {
+    return this.ownerPass !== null && proof === computeRecallProof(this.ownerPass.pass, caller)
+  }
+
   /**
-   * Counts a valid recall message. Returns whether this page must now leave its host for the
+   * Counts a recall message of the owner. Returns whether this page must now leave its host for the
    * caller.
+   * @param host null if the host is lost, which may be the owner's former page
    */
-  acceptRecall(proof: string, caller: PeerId, host: PeerId): boolean {
+  acceptRecall(caller: PeerId, host: PeerId | null): boolean {
     const { ownerPass } = this
-    if (
-      !ownerPass ||
-      host === ownerPass.owner ||
-      host === caller ||
-      proof !== computeRecallProof(ownerPass.pass, caller)
-    )
-      return false
+    if (!ownerPass || host === ownerPass.owner || host === caller) return false
     ownerPass.recallCount++
-    if (ownerPass.recallCount <= IGNORED_RECALLS) return false
+    const ignoredCount = host === null ? IGNORED_RECALLS_WITHOUT_HOST : IGNORED_RECALLS
+    if (ownerPass.recallCount <= ignoredCount) return false
     ownerPass.recallCount = 0
     return true
   }

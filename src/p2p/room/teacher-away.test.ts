@@ -3,6 +3,7 @@
 /* A locked room on a slow network, while the tab that has locked it reloads or is gone. */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { reserveClass } from './claim.ts'
 import type { RoomDocument } from './document.ts'
 import type { Host } from './host.ts'
 import { hashSecret, type TabStorage } from './identity.ts'
@@ -22,21 +23,24 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
+const CODE = 'vulitokame'
 const SEEDS = [1, 2, 3]
 const plan = { lesson: 'Momentum' }
+const seized = { locked: false, claim: 'f'.repeat(64), plan: { lesson: 'Mischief' } }
 
 /**
  * Returns the pupils of a locked room in their order of admission. The teacher is the first page of
  * the world.
  */
-async function pupilsOf(count: number, seed: number): Promise<Room[]> {
+async function pupilsOf(count: number, seed: number, room = 'lobby'): Promise<Room[]> {
   world = new RoomWorld(createSlowNetwork(seed))
   storage = createTabStorage()
   browserStorage = createTabStorage()
-  const teacher = world.join({ storage, browserStorage })
+  if (room === CODE) reserveClass(CODE, browserStorage)
+  const teacher = world.join({ room, storage, browserStorage })
   for (let i = 0; i < count; i++) {
     await advanceTime(2_000)
-    world.join()
+    world.join({ room })
   }
   await advanceTime(4_000)
   teacher.setLocked(true)
@@ -118,8 +122,6 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
 })
 
 describe.each(SEEDS)('a modified page (seed %i)', (seed) => {
-  const seized = { locked: false, claim: 'f'.repeat(64), plan: { lesson: 'Mischief' } }
-
   it('is not followed if it is not next in line', async () => {
     const [next, other, changed] = await pupilsOf(3, seed)
     changed.setDialingAllTabs(true)
@@ -194,6 +196,47 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     again.setPlan({ lesson: 'Tracking' })
     await advanceTime(1_000)
     for (const room of others) expect(room.getState().plan).toEqual({ lesson: 'Tracking' })
+  })
+
+  it.each([
+    ['leave', -500],
+    ['leave', 100],
+    ['close', 100],
+    ['close', 4_500],
+  ] as const)(
+    'from a pupil who names itself host and does not lead (%s, after %i ms)',
+    async (how, sendsMs) => {
+      const [changed, ...others] = await pupilsOf(3, seed, CODE)
+      changed.setDialingAllTabs(true)
+      await advanceTime(4_000)
+      const before = insideOf(changed).document
+      const document = { ...before, ...seized, term: before.term + 5, host: changed.selfId }
+      Reflect.set(insideOf(changed), 'advanceElection', () => {})
+      setTimeout(() => {
+        for (const session of Reflect.get(changed, 'links').openSessions)
+          session.send({ type: 'document', document })
+      }, 500 + sendsMs)
+      await advanceTime(500)
+      how === 'leave' ? world.rooms[0].leave() : world.close(0)
+      await advanceTime(500)
+      const again = world.join({ room: CODE, storage, browserStorage })
+      await advanceTime(35_000)
+      for (const room of [again, ...others])
+        expect(room.getState()).toMatchObject({ hostId: again.selfId, isInterimHost: false })
+      expectKept([again, ...others])
+    },
+  )
+
+  it('with the lesson, after all of them have reloaded meanwhile', async () => {
+    await pupilsOf(2, seed, CODE)
+    for (const room of world.rooms) room.leave()
+    await advanceTime(3_000)
+    const pupils = [world.join({ room: CODE }), world.join({ room: CODE })]
+    await advanceTime(12_000)
+    const again = world.join({ room: CODE, browserStorage })
+    await advanceTime(12_000)
+    expectOneRoom([...pupils, again], again)
+    expectKept([...pupils, again])
   })
 
   it('and no pupil can recall them with its own pass', async () => {

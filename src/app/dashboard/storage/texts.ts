@@ -8,6 +8,7 @@ const kinds: Record<ItemKind, string> = {
   network: 'imported network',
   lesson: 'lesson',
   answers: 'answers',
+  'hand-ins': 'files that students have handed in',
   comparison: 'comparison',
   'run-examples': 'own examples from a run',
 }

@@ -48,7 +48,15 @@ export type CheckpointKey = [run: string, step: number, index: number]
 type PartKey = CheckpointKey | [...CheckpointKey, members: number[]]
 
 export type ItemKind =
-  'images' | 'texts' | 'table' | 'network' | 'lesson' | 'answers' | 'comparison' | 'run-examples'
+  | 'images'
+  | 'texts'
+  | 'table'
+  | 'network'
+  | 'lesson'
+  | 'answers'
+  | 'hand-ins'
+  | 'comparison'
+  | 'run-examples'
 
 /** The small part of an item, which is read for lists. */
 export interface ItemRecord {

@@ -94,6 +94,8 @@ export interface StoredRun extends Pick<ShownRun, 'notes'> {
   from?: string
   /** the workers, by rank. The key is `seats` because stored runs have it. */
   seats: WorkerOfRun[]
+  /** it came from a file, or from a tab of another browser */
+  isImported?: true
   /** backends by rank; null if unknown */
   backends: (BackendChoice | null)[]
   /** the number of examples as `[rank][class]`; null if unknown */
@@ -239,6 +241,7 @@ export function toImportedRun(
     end: finishedWorkers.length >= lastWorkerCount ? 'finished' : 'stopped',
     message: '',
     endedAtMs: writtenAtMs,
+    isImported: true,
     simulated,
     config,
     from,

@@ -9,7 +9,7 @@ import { CheckIcon, FileUpIcon, MinusIcon, XIcon } from 'lucide-react'
 import { useEffect, useMemo, useRef } from 'react'
 import { buildRunFileName, formatDateTime } from '../../../app/api/base.ts'
 import { CsvDialectItems, exportTexts, saveCsvTable } from '../../../app/api/dashboard.ts'
-import { listQuestions } from '../../../app/api/lessons.ts'
+import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
 import {
@@ -24,15 +24,20 @@ import {
 } from './check.ts'
 import type { Submission } from './file.ts'
 import { addSubmissionFiles, closeSubmissionCheck, useSubmissions } from './handed-in.ts'
+import { useOwnAssignments } from './own-assignments.ts'
 import { RowState } from './RowTable.tsx'
-import { useRowResults } from './results.ts'
+import { useRowResults, wasTrainedHere } from './results.ts'
 import { handInTexts } from './texts.ts'
 
 const { check: texts } = handInTexts
 
 export function CheckCard() {
   const { files: submissions, problems } = useSubmissions()
-  const groups = useMemo(() => groupSubmissions(submissions), [submissions])
+  const assignments = useOwnAssignments()
+  const groups = useMemo(
+    () => (assignments ? groupSubmissions(submissions, assignments) : []),
+    [submissions, assignments],
+  )
   const topAnchor = useRef<HTMLDivElement>(null)
   // The user may have scrolled far down in the view before opening the check.
   useEffect(() => {
@@ -82,7 +87,7 @@ function CheckButtons() {
 /** The submissions for one assignment. */
 function SubmissionTable({ group }: { group: FileGroup }) {
   const { lesson, rows: assignedRuns, submissions } = group
-  const teacherResults = useRowResults(assignedRuns)
+  const teacherResults = useRowResults(assignedRuns, wasTrainedHere)
   const verdictsByRun = useMemo(
     () => teacherResults && computeVerdicts(group, teacherResults),
     [group, teacherResults],
@@ -108,6 +113,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
   )
   const fileVerdicts = submissions.map((submission, submissionIndex) =>
     judgeFile(
+      group,
       submission,
       verdictsByRun.map((verdictsOfRun) => verdictsOfRun[submissionIndex]),
     ),
@@ -119,6 +125,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
       <p className="dim" role="status">
         {texts.summary(submissions.length, checkedCount)}
       </p>
+      {!group.isTeachers && <p className="note warn">{texts.notYours}</p>}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
       <section className="figures scroll row-table" tabIndex={0} aria-label={lesson.title}>
         <HeadedTable
@@ -159,7 +166,7 @@ function SubmissionTable({ group }: { group: FileGroup }) {
               <td>
                 <FileVerdictLabel verdict={fileVerdicts[submissionIndex]} />
               </td>
-              <AnswerCountCell submission={submission} />
+              <AnswerCountCell lesson={lesson} submission={submission} />
               {verdictsByRun.map((verdictsOfRun, runIndex) => (
                 <td key={assignedRuns[runIndex].key}>
                   <VerdictLabel verdict={verdictsOfRun[submissionIndex]} />
@@ -227,7 +234,7 @@ function saveVerdictsCsv(
     submission.student,
     submission.fileName,
     submission.isUntouched ? '' : texts.edited,
-    countAnswers(submission).answeredCount,
+    countAnswers(lesson, submission).answeredCount,
     ...verdictsByRun.map((verdictsOfRun) => texts.verdicts[verdictsOfRun[submissionIndex].kind]),
     submission.writtenAt,
     texts.fileVerdicts[fileVerdicts[submissionIndex]],
@@ -258,8 +265,8 @@ function SubmissionDate({
 
 const getStudentName = ({ student, fileName }: Submission) => student || fileName
 
-function AnswerCountCell({ submission }: { submission: Submission }) {
-  const { answeredCount, questionCount } = countAnswers(submission)
+function AnswerCountCell({ lesson, submission }: { lesson: Lesson; submission: Submission }) {
+  const { answeredCount, questionCount } = countAnswers(lesson, submission)
   return <td>{texts.answeredCount(answeredCount, questionCount)}</td>
 }
 

@@ -39,19 +39,32 @@ export interface SubmissionGroup {
   key: string
   lesson: Lesson
   rows: readonly AssignmentRow[]
+  /** false if the teacher has no assignment with this title, so that `lesson` is a student's */
+  isTeachers: boolean
   submissions: readonly Submission[]
 }
 
+/** Assignments with the same runs and questions are the same, whatever else has been changed. */
+const toAssignmentKey = (lesson: Lesson) =>
+  JSON.stringify([listAssignmentRows(lesson).map(({ key }) => key), listQuestions(lesson)])
+
 /**
- * Groups the files that have the same runs and questions, whatever else a teacher has changed in
- * the lesson. Each group is sorted by student, with the newest file first.
+ * Groups the files by their assignment. That is the teacher's one with the file's title, because a
+ * student can change the one in the file. Each group is sorted by student, newest file first.
+ * @param assignments the teacher's assignments; of those with one title, the first counts
  */
-export function groupSubmissions(submissions: readonly Submission[]): SubmissionGroup[] {
+export function groupSubmissions(
+  submissions: readonly Submission[],
+  assignments: readonly Lesson[],
+): SubmissionGroup[] {
   const groups = new Map<string, SubmissionGroup>()
   for (const submission of submissions) {
-    const rows = listAssignmentRows(submission.lesson)
-    const key = JSON.stringify([rows.map(({ key }) => key), listQuestions(submission.lesson)])
-    const group = groups.get(key) ?? { key, lesson: submission.lesson, rows, submissions: [] }
+    const assignment = assignments.find(({ title }) => title === submission.lesson.title)
+    const lesson = assignment ?? submission.lesson
+    const isTeachers = assignment !== undefined
+    const key = `${isTeachers} ${toAssignmentKey(lesson)}`
+    const rows = listAssignmentRows(lesson)
+    const group = groups.get(key) ?? { key, lesson, rows, isTeachers, submissions: [] }
     groups.set(key, { ...group, submissions: [...group.submissions, submission] })
   }
   const collator = new Intl.Collator(undefined, { numeric: true })
@@ -91,13 +104,17 @@ export const computeVerdicts = (
  * Returns the verdict on a file from those on its runs. A file is checked only if nobody has edited
  * it, nothing is missing, and each of its runs is the same as the teacher's.
  */
-export function judgeFile(submission: Submission, runVerdicts: readonly Verdict[]): FileVerdict {
+export function judgeFile(
+  { lesson, isTeachers }: Pick<SubmissionGroup, 'lesson' | 'isTeachers'>,
+  submission: Submission,
+  runVerdicts: readonly Verdict[],
+): FileVerdict {
   const kinds = runVerdicts.map(({ kind }) => kind)
-  const { answeredCount, questionCount } = countAnswers(submission)
+  const { answeredCount, questionCount } = countAnswers(lesson, submission)
   if (kinds.includes('differs')) return 'differs'
   if (kinds.includes('missing') || answeredCount < questionCount) return 'incomplete'
   const isVerified = kinds.length > 0 && kinds.every((kind) => kind === 'same')
-  return isVerified && submission.isUntouched ? 'checked' : 'unchecked'
+  return isTeachers && isVerified && submission.isUntouched ? 'checked' : 'unchecked'
 }
 
 interface Reference {
@@ -214,7 +231,10 @@ function describeResultDifferences(result: RowResult, referenceResult: RowResult
   return parts.join(', ') || texts.otherNumbers
 }
 
-export function countAnswers({ lesson, answers }: Submission): {
+export function countAnswers(
+  lesson: Lesson,
+  { answers }: Submission,
+): {
   answeredCount: number
   questionCount: number
 } {

@@ -108,10 +108,9 @@ export function parseHandIn(text: string): Omit<Submission, 'fileName'> {
     },
   )
   if (!result.success) {
-    const { path, input, message } = result.error.issues[0]
-    throw new HandInError(
-      `${path.join('.') || 'the facts at its end'}: got ${quoteValue(input)}; ${message}`,
-    )
+    const { path, input } = result.error.issues[0]
+    const field = path.join('.') || 'the facts at its end'
+    throw new HandInError(handInTexts.check.altered(field, quoteValue(input)))
   }
   const { schema: _, lesson: storedLesson, runs: storedRuns, ...rest } = result.data
   const lesson = parseLesson(storedLesson)

@@ -326,6 +326,7 @@ describe('the check', () => {
     const judge = (files: Submission[], teacherResults = own) => {
       const verdicts = computeVerdicts({ rows, submissions: files }, teacherResults)
       return judgeFile(
+        { lesson, isTeachers: true },
         files[0],
         verdicts.map(([verdict]) => verdict),
       )
@@ -363,7 +364,7 @@ describe('the check', () => {
       const page = renderHandInPage(handInOfStudent('Eve', { runs }))
       const file = { fileName: '', ...parseHandIn(page.replace(/<!-- sha256.*/, '')) }
       expect(judge([file])).toBe('unchecked')
-      expect(judgeFile(withFirstRun({}), [])).toBe('unchecked')
+      expect(judgeFile({ lesson, isTeachers: true }, withFirstRun({}), [])).toBe('unchecked')
     })
 
     it('goes on naming a file of an unknown version when more files are opened', async () => {
@@ -396,8 +397,24 @@ describe('the check', () => {
       handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] }),
     ]
     expect(
-      groupSubmissions(files).map(({ submissions }) => submissions.map(({ student }) => student)),
+      groupSubmissions(files, []).map(({ submissions }) =>
+        submissions.map(({ student }) => student),
+      ),
     ).toEqual([['Ada', 'Cy'], ['Bo']])
-    expect(files.map((file) => countAnswers(file).answeredCount)).toEqual([1, 1, 0])
+    expect(files.map((file) => countAnswers(lesson, file).answeredCount)).toEqual([1, 1, 0])
+  })
+
+  it('lets the teacher’s assignment decide what is complete, not the one in the file', () => {
+    const shortened = parseLesson({ ...lesson, steps: lesson.steps.slice(0, 1) })
+    const runs = listAssignmentRows(shortened).map(({ config }) => resultOf(config, 0.8))
+    const ownResults = new Map(rows.map(({ key, config }) => [key, resultOf(config, 0.8)]))
+    const judge = (assignments) => {
+      const file = handedIn('Eve', { lesson: shortened, runs })
+      const [group] = groupSubmissions([file], assignments)
+      return judgeFile(group, file, computeVerdicts(group, ownResults).flat())
+    }
+    expect(judge([shortened])).toBe('checked')
+    expect(judge([lesson])).toBe('incomplete')
+    expect(judge([]), 'an assignment that the teacher does not have').toBe('unchecked')
   })
 })

@@ -5,7 +5,7 @@
 
 import { create } from 'zustand'
 import { formatBytes } from '../../../app/api/base.ts'
-import { openView, revealViews } from '../../../app/api/lab.ts'
+import { openView, revealViews, SavedItems } from '../../../app/api/lab.ts'
 import { getErrorMessage, unpackZip } from '../../../engine/index.ts'
 import { isSystemFile } from '../../own-data/images/image-folder.ts'
 import { setChecking } from '../page-actions.ts'
@@ -37,13 +37,24 @@ const MAX_ARCHIVE_DEPTH = 2
 
 const initialState: OpenedFiles = { shouldFocusName: false, files: [], problems: [] }
 
-/** The submissions are not stored in the browser, because they belong to the students. */
 export const useSubmissions = create<OpenedFiles>()(() => initialState)
+
+/** The opened files outlast a reload. They belong to the students, so closing the check ends that. */
+const savedFiles = new SavedItems<{ name: string; bytes: ArrayBuffer }[]>('hand-ins')
+const SAVED_KEY = 'check'
 
 export const isHandInFile = ({ name }: Pick<File, 'name'>): boolean => /\.html?$/i.test(name)
 
+let reopening: Promise<void> | undefined
+
+async function reopenSavedFiles(): Promise<void> {
+  const files = (await savedFiles.get(SAVED_KEY)) ?? []
+  await readFiles(files.map(({ name, bytes }) => new File([bytes], name)))
+}
+
 export function openSubmissionCheck(): void {
   setChecking(true)
+  reopening ??= reopenSavedFiles()
   showAssignmentView()
 }
 
@@ -64,11 +75,22 @@ function showAssignmentView(): void {
 export function closeSubmissionCheck(): void {
   useSubmissions.setState(initialState)
   setChecking(false)
+  void savedFiles.remove(SAVED_KEY)
 }
 
 /** Adds files to the check. A submission that is opened twice counts once. */
 export async function addSubmissionFiles(files: readonly File[]): Promise<void> {
   openSubmissionCheck()
+  await reopening
+  await readFiles(files)
+  const newFiles = await Promise.all(
+    files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })),
+  )
+  const earlierFiles = (await savedFiles.get(SAVED_KEY)) ?? []
+  await savedFiles.put(SAVED_KEY, texts.title, [...earlierFiles, ...newFiles])
+}
+
+async function readFiles(files: readonly File[]): Promise<void> {
   const { readHandIn } = await import('./file.ts')
   const submissions: Submission[] = []
   const problems: Problem[] = []

@@ -38,7 +38,8 @@ export const rowResultSchema = z.object({
   parametersSha256: z
     .string()
     .regex(/^[0-9a-f]{64}$/)
-    .nullable(),
+    .nullable()
+    .default(null),
   /** the run has diverged; the other fields are from before that */
   diverged: z.boolean().optional(),
   steps: countSchema,
@@ -124,20 +125,32 @@ export type RowResults = ReadonlyMap<string, RowResult>
 
 const NO_RESULTS: RowResults = new Map()
 
-/** Returns the results of the rows that have a stored run, or null until they have been loaded. */
-export function useRowResults(rows: readonly AssignmentRow[]): RowResults | null {
+/** Runs that earlier releases took from a file or from another person's tab have no backends. */
+export const wasTrainedHere = ({ simulated, isImported, backends }: ArchivedRun): boolean =>
+  simulated && !isImported && backends.some(Boolean)
+
+/**
+ * Returns the results of the rows that have a stored run, or null until they have been loaded.
+ * @param counts says which stored runs count; without it, all do
+ */
+export function useRowResults(
+  rows: readonly AssignmentRow[],
+  counts?: (run: ArchivedRun) => boolean,
+): RowResults | null {
   const storedRuns = useStoredRuns(({ runs }) => runs)
   const [results, setResults] = useState<RowResults | null>(null)
   useEffect(() => {
     if (!storedRuns) return
     let isCanceled = false
-    void loadRowResults(rows, storedRuns).then((loadedResults) => {
-      if (!isCanceled) setResults(loadedResults)
-    })
+    void loadRowResults(rows, counts ? storedRuns.filter(counts) : storedRuns).then(
+      (loadedResults) => {
+        if (!isCanceled) setResults(loadedResults)
+      },
+    )
     return () => {
       isCanceled = true
     }
-  }, [rows, storedRuns])
+  }, [rows, storedRuns, counts])
   return rows.length === 0 ? NO_RESULTS : results
 }
 

@@ -93,6 +93,10 @@ export const handInTexts = {
       'expected the page (.html) that a student saves under “Hand in”. The report of a run is for a browser, and links to the metrics.jsonl that opens here',
     tooLarge: (maxSize: string) =>
       `more than ${maxSize} in one archive; unpack it, and open a part of its files`,
+    altered: (field: string, value: string) =>
+      `it cannot be checked, because it was changed after the lab saved it (${field}: got ${value}). Ask for it again`,
+    notYours:
+      'This assignment is known only from these files, so none counts as checked. Open your own link or file of it, and it decides what is complete.',
     refused: (file: string, reason: string) => `${file}: ${reason}`,
     summary: (files: number, checked: number) =>
       `${formatCount(files)} ${files === 1 ? 'file' : 'files'}, of which ${formatCount(checked)} checked: unedited, with all answers, and with the same runs as yours.`,

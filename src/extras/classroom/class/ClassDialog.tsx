@@ -6,7 +6,7 @@
 import { Box, Button, Group, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { KeyRoundIcon, PresentationIcon } from 'lucide-react'
-import { type FormEvent, useState } from 'react'
+import { type FormEvent, useEffect, useState } from 'react'
 import { pageTexts } from '../../../app/api/base.ts'
 import { enterRoom, hasWebRtc, useActions, useLab } from '../../../app/api/lab.ts'
 import { Dialog, StartPageButton } from '../../../app/api/widgets.ts'
@@ -21,9 +21,23 @@ import {
 } from './classes.ts'
 import { classTexts as texts } from './texts.ts'
 
+/** Returns the code of this browser's class, if pupils are in it and this tab is at home. */
+function useOpenClass(): string | null {
+  const { isRoomOccupied } = useActions()
+  const isAtHome = useLab(({ room }) => room.isHome)
+  const [openClassCode, setOpenClassCode] = useState<string | null>(null)
+  useEffect(() => {
+    const code = findOwnClass()
+    if (code && isAtHome)
+      void isRoomOccupied(code, '').then((isOpen) => setOpenClassCode(isOpen ? code : null))
+  }, [isRoomOccupied, isAtHome])
+  return openClassCode
+}
+
 /** Offers to open a class as its teacher, or to join one with a code. */
 export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const ownClass = findOwnClass()
+  const isOwnClassOpen = useOpenClass() !== null
   return (
     <Dialog
       opened={opened}
@@ -34,14 +48,26 @@ export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): v
     >
       {hasWebRtc ? (
         <>
-          <Button size="lg" fullWidth onClick={openClass} data-autofocus>
+          <Button
+            size="lg"
+            variant={isOwnClassOpen ? 'light' : 'filled'}
+            fullWidth
+            onClick={openClass}
+            data-autofocus={!isOwnClassOpen || undefined}
+          >
             {texts.teacher}
           </Button>
           <Box component="p" className="dim" mt={6} mb={18}>
             {texts.teacherHint}
           </Box>
           {ownClass && (
-            <Button size="md" variant="light" fullWidth mb={18} onClick={() => enterRoom(ownClass)}>
+            <Button
+              size="md"
+              variant={isOwnClassOpen ? 'filled' : 'light'}
+              fullWidth
+              mb={18}
+              onClick={() => enterRoom(ownClass)}
+            >
               {texts.returnTo(ownClass)}
             </Button>
           )}
@@ -130,6 +156,13 @@ export function HeaderCodeButton() {
   const isTeacher = useLab(({ room }) => isTeacherIn(room))
   const isCodeHidden = useCodeHidden()
   const isPupil = useLab(({ room }) => isPupilIn(room))
+  const openClassCode = useOpenClass()
+  if (openClassCode)
+    return (
+      <Button leftSection={<PresentationIcon />} onClick={() => enterRoom(openClassCode)}>
+        {texts.returnTo(openClassCode)}
+      </Button>
+    )
   if (!isTeacher) return !isPupil && <CodeButton />
   return (
     isCodeHidden && (

@@ -25,7 +25,6 @@ import {
   setDraft,
   setSimulated,
   swarmTexts,
-  toRoomAddressUnlessHome,
   useLab,
   writeUrl,
 } from '../../../app/api/lab.ts'
@@ -45,7 +44,6 @@ import { findMinimalDraft } from '../../../library/index.ts'
 import { closeComposer } from '../page-actions.ts'
 import { describeComposerIssue } from './composed-field.ts'
 import {
-  type ComposedRun,
   type ComposedStep,
   type Composition,
   changeComposition,
@@ -53,6 +51,7 @@ import {
   createComposedStep,
   moveStep,
   removeStep,
+  replaceRuns,
   toLessonInput,
   useComposition,
 } from './composition.ts'
@@ -170,8 +169,6 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
   const formConfig = useFormConfig()
   const { title, text, watch: whatToWatch, questions, runs } = step
   const updateStep = (changes: Partial<ComposedStep>) => changeStep(step.key, changes)
-  const updateRun = (i: number, changes: Partial<ComposedRun>) =>
-    updateStep({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
   // The first run is described by how it differs from the defaults, the others by how they differ
   // from the first.
   const getReferenceConfig = (runIndex: number) =>
@@ -204,6 +201,13 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
         onChange={(event) => updateStep({ watch: event.target.value })}
       />
       <Textarea
+        label={texts.seen}
+        autosize
+        value={step.others?.seen ?? ''}
+        maxLength={800}
+        onChange={(event) => updateStep({ others: { ...step.others, seen: event.target.value } })}
+      />
+      <Textarea
         label={texts.questions}
         description={texts.questionsHelp}
         autosize
@@ -219,7 +223,9 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
             description={describeDifferences(config, getReferenceConfig(i))}
             value={label}
             maxLength={60}
-            onChange={(event) => updateRun(i, { label: event.target.value })}
+            onChange={(event) =>
+              updateStep({ runs: runs.with(i, { ...runs[i], label: event.target.value }) })
+            }
           />
           <Group gap={10} className="small">
             <button
@@ -235,7 +241,9 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
               className="plain"
               aria-label={texts.runActionLabel(texts.takeFromForm, i + 1)}
               disabled={!formConfig}
-              onClick={() => formConfig && updateRun(i, { config: formConfig })}
+              onClick={() =>
+                formConfig && replaceRuns(step, runs.with(i, { ...runs[i], config: formConfig }))
+              }
             >
               {texts.takeFromForm}
             </button>
@@ -244,7 +252,7 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
                 type="button"
                 className="plain"
                 aria-label={texts.runActionLabel(texts.removeRun, i + 1)}
-                onClick={() => updateStep({ runs: runs.filter((_, j) => j !== i) })}
+                onClick={() => replaceRuns(step, runs.toSpliced(i, 1))}
               >
                 {texts.removeRun}
               </button>
@@ -298,7 +306,6 @@ function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
 
 /** The link to the lesson, or a list of what is still missing. */
 function ShareSection({ composition }: { composition: Composition }) {
-  const room = useLab((state) => state.room)
   const { lesson, problems } = validateComposition(composition)
   if (!lesson)
     return (
@@ -318,7 +325,8 @@ function ShareSection({ composition }: { composition: Composition }) {
       draft: {},
       simulated: lesson.simulated,
       lesson: lessonPosition,
-      ...toRoomAddressUnlessHome(room),
+      room: '',
+      secret: '',
     }).href
   return (
     <Group gap={6}>

@@ -8,6 +8,7 @@ import {
   type Composition,
   moveStep,
   readStoredComposition,
+  replaceRuns,
   toLessonInput,
   toStoredComposition,
   useComposition,
@@ -102,4 +103,11 @@ it('gets today’s names and trainer, and questions, if an earlier release has s
   expect(migrated.steps[0].questions).toBe('')
   expect(migrated.steps[0].runs[0].config).toMatchObject({ featureSkew: 'blur' })
   expect(migrated.steps[0].runs[0].config).not.toHaveProperty('earlierTrainer')
+})
+
+it('forgets what was seen in a step when its run changes', () => {
+  const seenStep = { ...composition.steps[0], others: { seen: '94 to 97 %', tabs: true } }
+  useComposition.setState({ ...composition, steps: [seenStep] })
+  replaceRuns(seenStep, [{ label: '', config: parseRunConfig({ alpha: 9 }) }])
+  expect(useComposition.getState().steps[0].others).toEqual({ tabs: true })
 })

@@ -8,7 +8,7 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
 import type { ViewName } from '../../../app/api/base.ts'
-import { removeWithUndo } from '../../../app/api/lab.ts'
+import { offerUndo, removeWithUndo } from '../../../app/api/lab.ts'
 import {
   type ControlName,
   type Lesson,
@@ -52,8 +52,8 @@ export interface ComposedStep {
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
   /**
-   * The other fields of the original lesson's step, which the composer preserves but cannot edit.
-   * `seen` is the text that says what the step's runs have shown.
+   * The other fields of the original lesson's step, which the composer preserves. It edits only
+   * `seen`, the text that says what the step's runs have shown.
    */
   others?: Partial<
     Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'panels' | 'tabs' | 'links'>
@@ -181,6 +181,14 @@ export function changeStep(key: string, changes: Partial<ComposedStep>): void {
   }))
 }
 
+/** Gives a step other runs. What was seen in its former runs goes, which can be undone. */
+export function replaceRuns(step: ComposedStep, runs: ComposedRun[]): void {
+  const { seen, ...others } = step.others ?? {}
+  changeStep(step.key, { runs, others })
+  if (seen)
+    offerUndo(composerTexts.seenRemoved, () => changeStep(step.key, { others: step.others }))
+}
+
 export const removeStep = (step: ComposedStep): void =>
   removeWithUndo(useComposition, 'steps', step, composerTexts.removed)
 
@@ -241,6 +249,7 @@ function toLessonStep({
   const questionList = splitAndTrim(questions, /\n/)
   return {
     ...preservedFields,
+    seen: preservedFields?.seen?.trim() || undefined,
     title,
     text: splitAndTrim(text, /\n\s*\n/),
     ...(questionList.length > 0 && { questions: questionList }),

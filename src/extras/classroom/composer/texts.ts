@@ -23,6 +23,8 @@ export const composerTexts = {
   text: 'Text',
   textHelp: 'Leave an empty line between paragraphs',
   whatToWatch: 'What to watch',
+  seen: 'What we saw (optional)',
+  seenRemoved: '“What we saw” was about the former run, and is removed.',
   questions: 'Questions (optional)',
   questionsHelp:
     'One in each line. With questions, the lesson is an assignment: students hand in their answers with a table of all runs. These use the processor, whose results are the same on every computer',

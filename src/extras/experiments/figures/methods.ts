@@ -26,9 +26,13 @@ import type { RunRecord } from '../sweep/tuning.ts'
 
 export type Settings = SweepSummary['table'][number]['settings']
 
-export interface Method<
-  Run extends { curve: readonly Evaluation[] } = { curve: readonly Evaluation[] },
-> {
+export interface MethodRun {
+  curve: readonly Evaluation[]
+  /** how many points the curve had, if a link has thinned it out */
+  fullCurveLength?: number
+}
+
+export interface Method<Run extends MethodRun = MethodRun> {
   name: string
   /** the settings of one of its runs; null if unknown */
   config: RunConfig | null
@@ -272,7 +276,8 @@ export const isSparse = ({ config, runs }: Method) =>
   config !== null &&
   !config.stopAtTarget &&
   runs.some(
-    ({ curve }) => curve.length < Math.min(MIN_DOWNSAMPLED_POINTS, 0.8 * countEvaluations(config)),
+    ({ curve, fullCurveLength = curve.length }) =>
+      fullCurveLength < Math.min(MIN_DOWNSAMPLED_POINTS, 0.8 * countEvaluations(config)),
   )
 
 /** Explains the lines and bands, for a caption. */

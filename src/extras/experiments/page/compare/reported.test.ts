@@ -6,6 +6,7 @@ import { parseRunConfig } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { computeRunKey } from '../../sweep/run-key.ts'
 import { listNeededRuns, type RunRecord } from '../../sweep/tuning.ts'
+import { formatPaperLatex } from '../../table/text.ts'
 import { describeSharedConfig, describeWinner, warnOfUnequalConditions } from '../results/curves.ts'
 import { createRunningSweep } from '../sweep/sweep.fixture.ts'
 import { planComparison, writeComparisonSweep } from './definition.ts'
@@ -24,7 +25,7 @@ afterAll(() => vi.unstubAllGlobals())
 
 /** Runs with long curves, whose digits do not compress. */
 function comparisonOf(seeds: number, path = 'alpha') {
-  const text = writeComparisonSweep(parseRunConfig({}), {
+  const text = writeComparisonSweep(parseRunConfig({ targetAccuracy: 0.99, evaluateEvery: 1 }), {
     path,
     values: ['0.1', '0.2', '0.3', '0.4'],
     seeds,
@@ -69,6 +70,14 @@ it('twelve long runs fit into a link, with their table, their verdict and the en
     parseReportedResults(code, plan),
   ].map((records) => buildPlanCurves(plan, records))
   expect(got.map(({ row }) => row)).toEqual(sent.map(({ row }) => row))
+  const [sentTable, gotTable] = [sent, got].map((curves) =>
+    formatPaperLatex(
+      curves.map(({ method }) => method),
+      0.99,
+    ),
+  )
+  expect(sentTable).toContain('Steps to 99')
+  expect(gotTable).toBe(sentTable)
   expect(describeWinner(got)).toBe(String(describeWinner(sent)))
   expect(got[0].points.at(-1)?.step).toBe(1_000)
 })

@@ -5,12 +5,13 @@
 
 import { z } from 'zod'
 import { decodeLinkCode, encodeLinkCode } from '../../../../app/api/base.ts'
-import { quoteValue } from '../../../../engine/index.ts'
+import { quoteValue, reachesTarget } from '../../../../engine/index.ts'
+import type { MethodRun } from '../../figures/methods.ts'
 import { migrateReportedRuns } from '../../sweep/former-keys.ts'
 import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { runRecordSchema } from '../../sweep/sweep-summary.ts'
 import { listPossibleRuns, type Records, type RunRecord } from '../../sweep/tuning.ts'
-import { MAX_COMPARED_RUNS } from './definition.ts'
+import { MAX_COMPARED_RUNS, planComparison } from './definition.ts'
 import { buildComparisonLink, type Comparison } from './store.ts'
 
 /** Some chat programs refuse messages that are longer than this. */
@@ -26,7 +27,10 @@ const MAX_NUMBER = 1e15
 
 const runSchema = runRecordSchema
   .omit({ purpose: true, settings: true, message: true, machine: true, effectiveClasses: true })
-  .extend({ curve: runRecordSchema.shape.curve.max(POINT_COUNTS[0]) })
+  .extend({
+    curve: runRecordSchema.shape.curve.max(POINT_COUNTS[0] + 1),
+    fullCurveLength: z.int().optional(),
+  })
 const reportSchema = z.object({
   version: z.literal([1, 2, 3]),
   runs: z.array(runSchema).max(MAX_COMPARED_RUNS),
@@ -34,10 +38,12 @@ const reportSchema = z.object({
 
 const roundToFourDigits = (value: number) => Number(value.toPrecision(4))
 
-function compactRecord(record: RunRecord, maxPoints: number) {
+/** Thins the curve out, but keeps the point at which the run reached its target, for the table. */
+function compactRecord(record: RunRecord & MethodRun, maxPoints: number, target = 0) {
   const stride = Math.ceil(record.curve.length / maxPoints)
+  const arrival = record.curve.find(({ accuracy }) => target > 0 && reachesTarget(accuracy, target))
   const curve = record.curve
-    .filter((_, i, curvePoints) => (curvePoints.length - 1 - i) % stride === 0)
+    .filter((point, i, { length }) => point === arrival || (length - 1 - i) % stride === 0)
     .map(({ step, epoch, accuracy, loss, sentBytes, seconds }) => ({
       step,
       epoch: roundToFourDigits(epoch),
@@ -52,6 +58,7 @@ function compactRecord(record: RunRecord, maxPoints: number) {
     seconds: roundToFourDigits(record.seconds),
     consensusDistance: null,
     curve,
+    fullCurveLength: record.fullCurveLength ?? record.curve.length,
   })
 }
 
@@ -61,12 +68,16 @@ export function buildResultsLink(
   records: readonly RunRecord[],
 ): string {
   if (records.length === 0) return buildComparisonLink({ text })
+  const { plan } = planComparison(text)
+  const targetsByKey = new Map(
+    plan ? listPossibleRuns(plan).map(({ key, config }) => [key, config.targetAccuracy]) : [],
+  )
   const links = POINT_COUNTS.map((maxPoints) =>
     buildComparisonLink({
       text,
       reported: encodeLinkCode({
         version: 3,
-        runs: records.map((run) => compactRecord(run, maxPoints)),
+        runs: records.map((run) => compactRecord(run, maxPoints, targetsByKey.get(run.key))),
       }),
     }),
   )
