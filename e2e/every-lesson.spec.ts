@@ -191,7 +191,7 @@ test('in a class, the lecturer and the students see the same runs of every lesso
     await giveName(students.at(-1), name)
   }
   await press(page, 'Show a lesson')
-  await page.getByRole('menuitem').first().click()
+  await page.getByRole('menuitem', { name: /What non-IID data does/ }).click()
   const everybody = [page, ...students]
   for (const [i, lesson] of lessons.entries()) {
     await openLesson(page, lesson)

@@ -5,7 +5,7 @@ import { labelSkewLesson } from '../src/app/lab/lessons/library/skew-and-cure.ts
 import { isAssignment, type LessonStep } from '../src/app/lab/lessons/schema.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
-import { expect, quickRun, Tab, test } from './lab-fixture.ts'
+import { entriesIn, expect, quickRun, Tab, test } from './lab-fixture.ts'
 
 const panelOf = ({ page }: Tab) => page.getByRole('region', { name: 'Lesson', exact: true })
 
@@ -57,7 +57,8 @@ test('a lesson is found in the list, gone through with real runs, reloaded in be
   await page.reload()
   await expect(panel.getByText('Step 3 of 4', { exact: true })).toBeVisible()
   await expect(page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem')).toHaveText(
-    [/^A.*Local/, /^B/],
+    // These runs have edited settings, so their letters follow those of the lesson's five trials.
+    [/^F.*Local/, /^G/],
   )
   await expect.poll(() => tab.memberCount()).toBe(1)
   const torusButton = panel.getByRole('button', { name: 'Bend the ring into a torus' })
@@ -195,8 +196,7 @@ test('a teacher writes a lesson in the dashboard, and its link opens it elsewher
   await expect(panel.getByRole('button', { name: /Skewed \(tried\)/ })).toBeVisible({
     timeout: 120_000,
   })
-  await panel.getByText('Read the conclusion anyway').click()
-  await expect(panel.getByText('Even shards teach more.')).toBeVisible()
+  await expect(panel).toContainText('The conclusion appears when “Even” has run to its end.')
   await elsewhere.close()
 })
 
@@ -268,7 +268,20 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
     .locator('input[type=file][accept*=html][multiple]')
     .setInputFiles([honest, edited, essay])
   const check = teacher.page.getByRole('region', { name: 'Check', exact: true })
+  await expect(check.getByRole('row', { name: /^Ada/ })).toContainText('not checked')
+  await expect.poll(() => entriesIn(teacher.page, 'tabswarm', 'items')).toContainEqual(
+    expect.objectContaining({ kind: 'hand-ins' }),
+  )
+  await teacher.page.reload()
   await expect(check.getByRole('alert')).toHaveText(/^essay.html: expected the page/)
+  // What the student's tab has trained vouches for nobody.
+  const repeat = check.getByRole('button', { name: /^Repeat/ })
+  await expect(repeat.first()).toBeVisible()
+  for (let left = await repeat.count(); left > 0; left--) {
+    await repeat.first().click()
+    await expect(repeat).toHaveCount(left - 1)
+    await teacher.waitForPhase('finished')
+  }
   await expect(check.getByRole('row', { name: /^Ada/ }).getByRole('cell')).toHaveText([
     'checked',
     '1 of 1',

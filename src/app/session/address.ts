@@ -5,8 +5,9 @@
 
 import { filterValues } from '../../engine/index.ts'
 import { type Draft, fieldByPath } from '../../library/index.ts'
+import { isShownToRoom } from '../lab/lessons/position.ts'
 import type { LessonPosition } from '../lab/lessons/schema.ts'
-import { enterStep } from '../lab/lessons/visit.ts'
+import { enterStep, isLessonSimulated } from '../lab/lessons/visit.ts'
 import { restorePage } from '../lab/page-actions.ts'
 import type { RunTabs, ScreenName } from '../lab/page-state.ts'
 import { type RoomAddress, resolveRoom } from '../lab/room/home.ts'
@@ -176,6 +177,9 @@ export function syncUrlWithStore({ room, secret }: RoomAddress, home: RoomAddres
     lastUrl = location.href
     if (lesson && !onlyScreenDiffers) enterStep(lesson)
     restorePage(onlyScreenDiffers ? { screen } : writtenSettings)
+    // The address may be from before the lesson was shown to the class.
+    if (lesson && isShownToRoom(lesson, useLab.getState().room))
+      restorePage({ simulated: isLessonSimulated(lesson) })
     showLinkedPaper(address)
     const hadInitialSettings = (history.state as HistoryEntryState | null)?.greets
     if (!onlyScreenDiffers && hadInitialSettings) simulateWhileAlone()

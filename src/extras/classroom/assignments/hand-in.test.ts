@@ -197,7 +197,7 @@ describe('the file to hand in', () => {
     expect(await why('<p>An essay')).toMatch(/^expected the page/)
     expect(await why(page.slice(0, -200))).toMatch(/^expected the page/)
     expect(await why(page.replace('"steps":20,"seconds"', '"steps":"many","seconds"'))).toMatch(
-      /^runs\.0\.steps: got "many"/,
+      /changed after the lab saved it \(runs\.0\.steps: got "many"\)/,
     )
     expect(await why(page.replace(/"alpha":100/g, '"alpha":-1'))).toMatch(/alpha: got -1/)
     expect(await why(page.replace('tabswarm/hand-in/1', 'tabswarm/hand-in/9'))).toMatch(
