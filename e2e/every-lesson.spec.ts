@@ -3,7 +3,7 @@
  * Each has its first two runs, or with TABSWARM_WHOLE_LESSONS=1 all of them.
  */
 
-import { expect as baseExpect, type Page, test } from '@playwright/test'
+import { expect, type Page, test } from '@playwright/test'
 import { formatPercent } from '../src/app/base/format.ts'
 import { encodeLesson } from '../src/app/lab/lessons/code.ts'
 import { listLessons } from '../src/app/lab/lessons/library/index.ts'
@@ -13,7 +13,6 @@ import { CONFIG_VERSION, isText } from '../src/engine/index.ts'
 import { entriesIn, Tab } from './lab-fixture.ts'
 import { giveName, openClass, press, startFarServer, visit } from './people.ts'
 
-const expect = baseExpect.configure({ timeout: 20_000 }) //TMP
 const MAX_RUNS = process.env.TABSWARM_WHOLE_LESSONS ? Number.POSITIVE_INFINITY : 2
 
 function shortenRun(lesson, step, trial) {
