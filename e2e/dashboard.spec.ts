@@ -124,7 +124,7 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
   await page.goto(`${server.url}?utm_source=newsletter`)
   await expect(page.getByRole('heading', { level: 1, name: /federated learning/i })).toBeVisible()
   await expect(page.getByText('Getting CIFAR-10: 40 %')).toBeVisible()
-  await expect(page.getByRole('radio', { name: /^Full.*about 85 % accuracy$/ })).toBeVisible()
+  await expect(page.getByRole('radio', { name: /^Full.*about 87 % accuracy$/ })).toBeVisible()
   await button(page, 'Train 4 workers here').press('Enter')
   await expect(button(page, 'Waiting for the data. Cancel')).toBeFocused()
   state = 'unavailable'

@@ -1,5 +1,6 @@
 # Held-out trials of the published ResNet20, which has GroupNorm and no whitening layer, in the
 # setting of eight-workers-short.yaml.
+version: 11
 base:
   recipe: cifar10-resnet20
   model: resnet20-gn

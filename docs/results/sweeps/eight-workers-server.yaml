@@ -1,5 +1,6 @@
 # Held-out trials of ResNet20 through a parameter server, in the setting of eight-workers-short.yaml.
 # Both codecs take at most a quarter of the traffic in GMC's Table 2 (docs/results.md).
+version: 11
 base:
   recipe: cifar10-resnet20
   backend: int16

@@ -1,5 +1,6 @@
 # Held-out trials of ResNet20 in the setting of GMC's Table 2 (docs/results.md), for two epochs and
 # with a strongly skewed seed: what a longer freeze of BatchNorm and the compression cost.
+version: 11
 base:
   recipe: cifar10-resnet20
   backend: int16

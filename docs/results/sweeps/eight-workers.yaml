@@ -1,5 +1,6 @@
 # Held-out trials of ResNet20 in the setting of GMC's Table 2 (docs/results.md): eight workers at
 # alpha 0.1, here for 20 epochs and by gossip with three neighbors.
+version: 11
 base:
   recipe: cifar10-resnet20
   backend: int16

@@ -1,5 +1,6 @@
 # A held-out trial of the start page's full run with low-rank trackers. With larger batches, they
 # send half of the recipe's bytes.
+version: 11
 base:
   recipe: cifar10-resnet20
   backend: int16

@@ -37,7 +37,7 @@ function classesOf(config: RunConfig): string {
   const classCount = config.dataset === 'cifar100' ? 100 : 10
   const { counts } = drawPartition({
     ...config,
-    scheme: 'dirichlet',
+    scheme: config.partition === 'iid' ? 'iid' : 'dirichlet',
     classCounts: new Array(classCount).fill(50_000 / classCount),
   })
   return computeMean(counts.map(computeEffectiveClasses)).toFixed(1)

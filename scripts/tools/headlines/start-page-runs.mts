@@ -25,8 +25,7 @@ const titles = {
 const modelsByRecipe = { [RECIPE]: 'ResNet20', 'cifar10-vit': 'ViT', 'cifar10-lora': 'LoRA' }
 
 const runs = readRuns().flatMap((run): (typeof run)[] => {
-  if (['full', 'seeds'].includes(run.group))
-    return [{ ...run, name: `${RECIPE} gt-muon full cifar10` }]
+  if (run.group === 'seeds') return [{ ...run, name: `${RECIPE} gt-muon full cifar10` }]
   return ['start page', 'start page variant'].includes(run.group) ? [run] : []
 })
 

@@ -79,7 +79,8 @@ export function migrateSettings(input: unknown, options: MigrationOptions = {}):
   const stored = { ...renamed, values: parseValues(renamed.values) }
   if (isCompleteConfig(values))
     return { values: keepFormerLength(completeAsStored(stored)), notes: [] }
-  const completed = { ...findFormerValues(stored), ...stored.values }
+  const formerValues = version === 10 ? keepFormerRecipe(stored.values) : stored.values
+  const completed = { ...findFormerValues(stored), ...formerValues }
   return {
     values: version === undefined ? completed : keepFormerLength(completed),
     notes: explainTodaysRecipes(stored),
@@ -196,9 +197,22 @@ const unquoteNumber = (value: unknown) =>
 function migrateVersion11(values: SettingValues): SettingValues {
   const { parent } = values
   return keepFormerLength({
-    ...values,
+    ...keepFormerRecipe(values),
     ...(typeof parent === 'string' && { parent: migrateProvenance(parent) }),
   })
+}
+
+/** In versions 10 and 11, no recipe centered filters or accelerated gossip. */
+function keepFormerRecipe(values: SettingValues): SettingValues {
+  if (!('recipe' in values)) return values
+  const { config: run, origins } = tryResolveConfig(values, LENIENT)
+  return {
+    ...(run.gossipMomentum > 0 && { gossipMomentum: 0 }),
+    ...(run.weightStandardization !== 'none' && { weightStandardization: 'none' }),
+    ...(run.weightStandardization !== 'none' &&
+      origins['algorithm.beta'] === 'recipe' && { 'algorithm.beta': 0.8 }),
+    ...values,
+  }
 }
 
 /**

@@ -26,7 +26,7 @@ export interface RecordedRun {
 export const recordedRuns = {
   with: {
     name: 'GT-Muon',
-    flags: '',
+    flags: '--beta 0.8 --weight-standardization none',
     takeaway:
       'The gradients disagree, but with gradient tracking, all workers follow an estimate of their mean.',
   },

@@ -162,6 +162,18 @@ describe('centered filters', () => {
     expect(standardizationOf({ recipe: 'cifar100-resnet20' })).toBe('none')
   })
 
+  it.each([10, 11])('are not for a link of version %i, which keeps its run', (version) => {
+    const open = (settings: object) =>
+      resolveConfig({}, { file: migrateSettings({ version, recipe: main.recipe, ...settings }) })
+        .config
+    expect(open({})).toMatchObject({ weightStandardization: 'none', algorithm: { beta: 0.8 } })
+    expect(open({ workers: 16, topology: 'ring' })).toMatchObject({
+      weightStandardization: 'none',
+      gossipMomentum: 0,
+      algorithm: { beta: 0.9 },
+    })
+  })
+
   it('do not change a trained model', () => {
     const detectedValues = { parent: '{"dataset":"cifar10","heldOutImages":0}' }
     const { config } = resolveConfig({ recipe: main.recipe }, { detectedValues })

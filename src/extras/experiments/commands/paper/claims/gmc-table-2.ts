@@ -1,7 +1,7 @@
 /*
  * The setting of Table 2 in the GMC paper, eight workers at alpha 0.1, trained in the lab's own way:
- * by gossip, and in a tenth of the paper's epochs. docs/results/sweeps/eight-workers.yaml has the
- * held-out trials behind these settings.
+ * by gossip, and in a tenth of the paper's epochs. The held-out trials behind these settings are in
+ * docs/results/sweeps/eight-workers.yaml and docs/results/standardized-weights.csv.
  */
 
 import type { Claim } from '../claim.ts'
@@ -20,6 +20,7 @@ export const publishedEntries = [
 /** Further runs, each beside the published entry with that title. */
 export const comparisonRuns = [
   { entry: 'CIFAR-10, ResNet20', name: 'gossip with GroupNorm', row: { model: 'resnet20-gn' } },
+  { entry: 'CIFAR-10, ResNet20', name: 'gossip on IID shards', row: { partition: 'iid' } },
   { entry: 'CIFAR-10, ResNet20', name: 'server', row: { recipe: 'cifar10-resnet20' } },
   { entry: 'CIFAR-100, ResNet20', name: 'server', row: { recipe: 'cifar100-resnet20' } },
 ]
@@ -41,6 +42,18 @@ const resnetRun = {
   batchSize: 86,
   learningRate: 0.016,
   freezeBatchNorm: 0.5,
+  weightStandardization: 'none',
+}
+
+/** CIFAR-100 gains nothing from these settings. */
+const centeredRun = {
+  ...resnetRun,
+  recipe: 'cifar10-resnet20',
+  backend: 'auto',
+  'algorithm.beta': 0.9,
+  learningRate: 0.025,
+  freezeBatchNorm: 0.8,
+  weightStandardization: 'center',
 }
 
 export const gmcTable2: Claim = {
@@ -50,10 +63,9 @@ export const gmcTable2: Claim = {
     'Eight workers at Dirichlet 0.1 train for at most 20 epochs, with GT-Muon and three neighbors',
   sweeps: {
     night: [
-      {
-        base: { ...resnetRun, recipe: 'cifar10-resnet20' },
-        axes: { dataset: ['cifar10', 'cifar100'] },
-      },
+      { base: centeredRun, axes: { dataset: 'cifar10' } },
+      { base: centeredRun, axes: { partition: 'iid' }, maxSeeds: 1 },
+      { base: { ...resnetRun, recipe: 'cifar10-resnet20' }, axes: { dataset: 'cifar100' } },
       {
         base: { ...everyRun, epochs: 7, batchSize: 64, learningRate: 0.009 },
         axes: { recipe: 'cifar10-vit' },
@@ -86,16 +98,18 @@ export const gmcTable2: Claim = {
         maxSeeds: 1,
       },
       {
-        // The published network. In eight-workers-groupnorm.yaml, half the learning rate was no better.
+        // The published normalization needs standardized weights to keep up.
         base: {
-          ...resnetRun,
-          recipe: 'cifar10-resnet20',
-          whitening: false,
-          identityInit: false,
+          ...centeredRun,
+          weightStandardization: 'full',
+          schedule: 'linear',
+          learningRate: 0.016,
+          weightDecay: 0.03,
           freezeBatchNorm: 0,
+          calibrationImages: 0,
+          calibrateEvaluations: false,
         },
         axes: { model: 'resnet20-gn' },
-        maxSeeds: 1,
       },
     ],
   },
@@ -116,6 +130,6 @@ export const gmcTable2: Claim = {
       })),
     ],
     differences:
-      'The paper trains for 200 epochs through a parameter server, and its ResNet20 has GroupNorm. Ours has BatchNorm, a whitening layer and label smoothing, so this compares whole recipes, and not algorithms. The published traffic is a worker’s upload plus download, which by gossip is twice the upload. The server is one of the workers, so there it is 8/7 of the upload per worker.',
+      'The paper trains for 200 epochs through a parameter server, and its ResNet20 has GroupNorm. Ours has BatchNorm unless a row says otherwise, a whitening layer and label smoothing, so this compares whole recipes, and not algorithms. The published traffic is a worker’s upload plus download, which by gossip is twice the upload. The server is one of the workers, so there it is 8/7 of the upload per worker.',
   },
 }
