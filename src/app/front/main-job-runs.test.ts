@@ -94,7 +94,7 @@ it('has the demo as its short run without CIFAR', () => {
 })
 
 it('announces an accuracy only where one was measured, and says with how many workers', () => {
-  expect(findMeasuredRun({ ...first, length: 'full' }, 7)?.workers).toBe(7)
+  expect(findMeasuredRun({ ...first, length: 'full' }, 4)?.workers).toBe(4)
   expect(findMeasuredRun(first, 3)?.workers).toBe(4)
   expect(findMeasuredRun({ ...first, alpha: 1 }, 4)).toBeUndefined()
   expect(findMeasuredRun({ ...first, recipe: 'cifar10-lora', algorithm: 'gmc' }, 4)).toBeUndefined()
