@@ -31,7 +31,8 @@ function shortenRun(lesson, step, trial) {
     testImages: isText(run.dataset) ? 10 : 30,
     // Real photos and a pretrained network are downloads.
     ...(run.dataset === 'cifar10' && {
-      dataset: 'shapes10', trainImages: Math.min(run.trainImages, 1_000),
+      dataset: 'shapes10',
+      trainImages: Math.min(run.trainImages, 1_000),
       startFrom: 'scratch',
       model: 'cnn-tiny',
     }),
@@ -127,7 +128,9 @@ async function expectOwnRuns(page: Page, lesson) {
   await expect(legend, lesson.id).toHaveText(letters)
   if ((await page.locator('.step-grid > .chart').count()) === 0) return
   await expect
-    .poll(async () => [...new Set((await page.locator('.run-letter').allTextContents()).join(''))].sort())
+    .poll(async () =>
+      [...new Set((await page.locator('.run-letter').allTextContents()).join(''))].sort(),
+    )
     .toEqual(letters)
 }
 

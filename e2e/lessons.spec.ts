@@ -269,9 +269,9 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
     .setInputFiles([honest, edited, essay])
   const check = teacher.page.getByRole('region', { name: 'Check', exact: true })
   await expect(check.getByRole('row', { name: /^Ada/ })).toContainText('not checked')
-  await expect.poll(() => entriesIn(teacher.page, 'tabswarm', 'items')).toContainEqual(
-    expect.objectContaining({ kind: 'hand-ins' }),
-  )
+  await expect
+    .poll(() => entriesIn(teacher.page, 'tabswarm', 'items'))
+    .toContainEqual(expect.objectContaining({ kind: 'hand-ins' }))
   await teacher.page.reload()
   await expect(check.getByRole('alert')).toHaveText(/^essay.html: expected the page/)
   // What the student's tab has trained vouches for nobody.
