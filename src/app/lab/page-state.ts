@@ -22,8 +22,7 @@ import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
 import type { Replay } from '../record/past-runs/recording.ts'
-import type { LessonRunId } from './lessons/runs.ts'
-import type { LessonPosition } from './lessons/schema.ts'
+import type { LessonPosition, LessonRunId } from './lessons/schema.ts'
 
 /**
  * The screens that can fill the page; `front` is the start page. Extras add their screens, and

@@ -11,10 +11,10 @@ import { isShownToRoom } from '../lab/lessons/position.ts'
 import {
   findTrialOfRun,
   type LessonRun,
-  type LessonRunId,
   listLessonRuns,
   listLessonTrials,
 } from '../lab/lessons/runs.ts'
+import type { LessonRunId } from '../lab/lessons/schema.ts'
 import { restorePage } from '../lab/page-actions.ts'
 import { loadMetrics, useStoredRuns } from '../lab/past-runs/stored-runs.ts'
 import { type LabState, useLab } from '../lab/store.ts'

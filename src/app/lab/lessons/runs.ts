@@ -10,13 +10,7 @@ import { isActive, type ShownRun } from '../../base/state.ts'
 import { hasDiverged, type StoredRun } from '../../record/past-runs/stored-run.ts'
 import { checkRunDraft } from '../run/check-run.ts'
 import { listTrialDrafts } from './position.ts'
-import { isAssignment, type Lesson } from './schema.ts'
-
-/** A run that began while the lesson was at this step. */
-export interface LessonRunId {
-  id: string
-  step: number
-}
+import { isAssignment, type Lesson, type LessonRunId } from './schema.ts'
 
 export interface LessonTrial {
   /** index of the step */

@@ -330,3 +330,9 @@ export interface LessonPosition {
   /** the encoded lesson from the link; null for a lesson of the library */
   code: string | null
 }
+
+/** A run that began while the lesson was at this step. */
+export interface LessonRunId {
+  id: string
+  step: number
+}
