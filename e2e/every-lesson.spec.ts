@@ -71,10 +71,11 @@ async function openLesson(page: Page, lesson) {
 }
 
 async function goToStep(page: Page, step: number) {
-  while (Number(new URL(page.url()).searchParams.get('step')) <= step) {
-    const address = page.url()
+  const heading = panelOf(page).getByRole('heading', { level: 3 })
+  const shownStep = Number(/\d+/.exec(await heading.textContent())[0])
+  for (let next = shownStep + 1; next <= step + 1; next++) {
     await press(page, 'Next')
-    await expect(page).not.toHaveURL(address)
+    await expect(heading).toContainText(`Step ${next} of`)
   }
 }
 

@@ -279,8 +279,7 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
   await expect(repeat.first()).toBeVisible()
   for (let left = await repeat.count(); left > 0; left--) {
     await repeat.first().click()
-    await expect(repeat).toHaveCount(left - 1)
-    await teacher.waitForPhase('finished')
+    await expect(check.locator('.tried')).toHaveCount(4 - left + 1)
   }
   await expect(check.getByRole('row', { name: /^Ada/ }).getByRole('cell')).toHaveText([
     'checked',
