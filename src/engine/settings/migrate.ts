@@ -205,12 +205,10 @@ function migrateVersion11(values: SettingValues): SettingValues {
 /** In versions 10 and 11, no recipe centered filters or accelerated gossip. */
 function keepFormerRecipe(values: SettingValues): SettingValues {
   if (!('recipe' in values)) return values
-  const { config: run, origins } = tryResolveConfig(values, LENIENT)
+  const { config: run } = tryResolveConfig(values, LENIENT)
   return {
-    ...(run.gossipMomentum > 0 && { gossipMomentum: 0 }),
+    ...('topology' in values && { gossipMomentum: 0 }),
     ...(run.weightStandardization !== 'none' && { weightStandardization: 'none' }),
-    ...(run.weightStandardization !== 'none' &&
-      origins['algorithm.beta'] === 'recipe' && { 'algorithm.beta': 0.8 }),
     ...values,
   }
 }

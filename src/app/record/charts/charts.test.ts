@@ -5,6 +5,7 @@ import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { accuracyChart } from './accuracy.ts'
 import { type Chart, resolveXAxis } from './chart.ts'
 import { listCharts, listEmbeddableCharts } from './index.ts'
+import { ownMetricsChart } from './own-metrics.ts'
 
 it('omits the charts of single workers from cross-device runs', () => {
   const namesOf = (...kind: Parameters<typeof listCharts>) =>
@@ -36,6 +37,8 @@ it('lists every chart of this folder', () => {
   const listed = (Object.keys(scores) as Task[]).flatMap((task) => [
     ...listEmbeddableCharts(task),
     ...listCharts(task, true),
+    // It is shown only for runs that have such metrics.
+    ownMetricsChart,
   ])
   expect(written.filter((chart) => !listed.includes(chart as Chart))).toEqual([])
 })

@@ -77,7 +77,8 @@ export function suggestRecipeTuning(input: StageInput): StageLayers {
     addLayer(recipe.tuning)
     if (isShortRun(input)) addLayer(recipe.shortRunTuning)
     // Centering would change the filters of a model that is trained already.
-    else if (!run.parent) addLayer(recipe.fullRunTuning)
+    else if (!run.parent && choices.weightStandardization !== 'none')
+      addLayer(recipe.centeredTuning)
   }
   if (run.model === recipe.choices?.model) addLayer(recipe.tuningByAlgorithm?.[run.algorithm.id])
   for (const [name, value] of Object.entries(recipe.optionalSettings ?? {}))

@@ -21,8 +21,8 @@ export interface NamedRecipe {
   tuning?: RunConfigInput
   /** Overrides parts of `tuning` in a run of at most one epoch. */
   shortRunTuning?: RunConfigInput
-  /** Overrides parts of `tuning` in a longer run from scratch. */
-  fullRunTuning?: RunConfigInput
+  /** Centered filters and what was tuned with them, for a longer run from scratch. */
+  centeredTuning?: RunConfigInput
   /**
    * By algorithm id, the settings that apply if the run has the model that `choices` names, but
    * another algorithm.
@@ -135,7 +135,7 @@ export const namedRecipes = {
   'cifar10-resnet20': {
     ...cifar10Resnet20,
     // CIFAR-100 gains nothing from these.
-    fullRunTuning: { algorithm: { id: 'gt-muon', beta: 0.9 }, weightStandardization: 'center' },
+    centeredTuning: { algorithm: { id: 'gt-muon', beta: 0.9 }, weightStandardization: 'center' },
   },
   'cifar10-vit': cifar10Vit,
   'cifar10-lora': {
