@@ -15,6 +15,12 @@ const START_PAGE = 'index.html'
  */
 const EXCHANGE_MODULES =
   /\/src\/(p2p\/(exchange|memory)|cluster\/reference)\/(?!(gather|round)\.ts)/
+/** So do the compiler of models, the trainer's steps and the codec of vectors. */
+const TRAINING_MODULES = [
+  /\/src\/engine\/(plan\/|backends\/(index|plans|parts)\.ts)/,
+  /\/src\/engine\/(algorithms\/watch|trainer\/(communicator|dp-sgd|gradient|vector-rounds))\.ts/,
+  /\/src\/p2p\/wire\/(codec|frame|low-rank|positions|rice|varint)\.ts/,
+]
 /** Only charts with axes need these, and they are loaded after the first paint. */
 const SCALE_MODULES =
   /\/(src\/library\/charts\/(scale|forest-plot)\.ts|node_modules\/(d3-|internmap))/
@@ -42,7 +48,8 @@ function chooseChunk(moduleId: string, graph: Rolldown.ChunkingContext): string 
   // These start the lab as soon as they are loaded, so no other page may get them with a shared
   // chunk.
   if (moduleId.endsWith('.html') || moduleId.endsWith('/main.tsx')) return null
-  if (EXCHANGE_MODULES.test(moduleId) || SCALE_MODULES.test(moduleId)) return null
+  const lazyModules = [EXCHANGE_MODULES, ...TRAINING_MODULES, SCALE_MODULES]
+  if (lazyModules.some((pattern) => pattern.test(moduleId))) return null
   if (!findImportingPages(moduleId, graph).includes(START_PAGE)) return null
   const pages = findImportingPages(moduleId, graph, { alsoLazily: true })
   return pages.length === 1 ? 'lab' : 'common'
