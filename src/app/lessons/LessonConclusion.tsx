@@ -33,7 +33,16 @@ export function LessonConclusion({
       note.current?.scrollIntoView({ block: 'nearest' })
     wasReady.current = isReady
   }, [isReady])
-  if (incompleteTrial) return <p className="note">{texts.conclusionWaits(incompleteTrial.label)}</p>
+  if (incompleteTrial)
+    return (
+      <div className="note">
+        <p>{texts.conclusionWaits(incompleteTrial.label)}</p>
+        <details>
+          <summary>{texts.conclusionAnyway}</summary>
+          <p dir="auto">{text}</p>
+        </details>
+      </div>
+    )
 
   const trialRuns = runs
     .filter((run): run is TrialRun => run.letterIndex === run.trial?.letterIndex)

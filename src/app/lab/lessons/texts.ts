@@ -32,6 +32,7 @@ export const lessonTexts = {
     conclusionWithWorkers: (workers: number) => `What this lesson shows with ${workers} workers`,
     conclusionWaits: (label: string) =>
       `The conclusion appears when “${label}” has run to its end.`,
+    conclusionAnyway: 'Read what its author expects',
     resultColumns: ['Your runs', 'Averaged model', 'Local models', 'Upload'],
     diverged: 'diverged',
     beginAfresh: 'Begin afresh',
