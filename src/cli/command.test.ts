@@ -12,6 +12,7 @@ import {
   type RunConfig,
   resolveConfig,
 } from '../engine/index.ts'
+import { listOverlongPeriods } from '../engine/settings/periods.ts'
 import {
   buildRepeatCommand,
   checkDraft,
@@ -105,8 +106,10 @@ const configs = fc
     let draft: Draft = typed as Draft
     for (;;) {
       const { config, issues } = checkDraft(draft)
-      if (config) return config
-      const wrong = Object.keys(issues)
+      // The form only notes a period that is longer than the run, which commands refuse.
+      const overlong = config ? listOverlongPeriods(config).map(({ path }) => path) : []
+      if (config && overlong.length === 0) return config
+      const wrong = [...Object.keys(issues), ...overlong]
       const others = Object.entries(draft).filter(([path]) => !wrong.includes(path))
       draft = others.length < Object.keys(draft).length ? Object.fromEntries(others) : {}
     }

@@ -318,6 +318,8 @@ export class Schedule {
     if (!script || !offer || !host || page.room.getState().hostId !== host.id) return
     this.history.push(`continued from step ${offer.step}`)
     this.founder = host
+    // The counters go on from the checkpoint's, which lack what was sent after it.
+    for (const latest of this.latestByTab.values()) latest.clear()
     // It is refused if the run has been deleted meanwhile.
     script.continueRun(offer).catch(() => {})
     await this.wait(2_000)

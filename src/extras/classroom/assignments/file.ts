@@ -110,7 +110,8 @@ export function parseHandIn(text: string): Omit<Submission, 'fileName'> {
   if (!result.success) {
     const { path, input } = result.error.issues[0]
     const field = path.join('.') || 'the facts at its end'
-    throw new HandInError(handInTexts.check.altered(field, quoteValue(input)))
+    const { altered, newer } = handInTexts.check
+    throw new HandInError((field === 'schema' ? newer : altered)(field, quoteValue(input)))
   }
   const { schema: _, lesson: storedLesson, runs: storedRuns, ...rest } = result.data
   const lesson = parseLesson(storedLesson)

@@ -95,6 +95,8 @@ export const handInTexts = {
       `more than ${maxSize} in one archive; unpack it, and open a part of its files`,
     altered: (field: string, value: string) =>
       `it cannot be checked, because it was changed after the lab saved it (${field}: got ${value}). Ask for it again`,
+    newer: (field: string, value: string) =>
+      `${field}: got ${value}; a newer Tabswarm has saved it, so update this one`,
     notYours:
       'This assignment is known only from these files, so none counts as checked. Open your own link or file of it, and it decides what is complete.',
     refused: (file: string, reason: string) => `${file}: ${reason}`,
