@@ -130,7 +130,8 @@ measuringTest(
       'stroke',
       String(color),
     )
-    await expect(listed.getByRole('cell').nth(3)).toHaveText(Number(megabytes).toFixed(1))
+    const kilobytes = /^([\d.]+) kB$/.exec(await listed.getByRole('cell').nth(3).innerText())?.[1]
+    expect(Number(kilobytes) / 1_000).toBeCloseTo(Number(megabytes), 2)
     const everything = unzipSync(await readFile(await saved(page, 'Export', /^Everything/)))
     expect(Object.keys(everything)).toEqual([
       'config.json',
