@@ -9,7 +9,7 @@ const withBatchNorm = JSON.stringify([{ op: 'conv', out: 4, stride: 2 }, { op: '
 /** Between them, these runs have a use for every field. */
 const runs = [
   `--steps 12 --evaluate-every 4 --evaluate-averaged always --algorithm gt-dsum --value-bits 4 ${small}`,
-  `--steps 4 --algorithm gmc --model own-layers --layers ${withBatchNorm} --freeze-batch-norm 0.5 --bandwidth-mbits 20 ${small}`,
+  `--steps 4 --algorithm gmc --aggregation server --model own-layers --layers ${withBatchNorm} --freeze-batch-norm 0.5 --bandwidth-mbits 20 ${small}`,
   `--steps 4 --algorithm d-psgd --attack nan --attackers 1 ${small}`,
   `--steps 4 --target-accuracy 0.01 ${small}`,
   `--steps 4 --differential-privacy ${small}`,
@@ -30,6 +30,8 @@ const needOtherRuns = [
   'averagedAccuracyOnSample',
   // This needs a room; extras/own-data/loader/neighbors.test.ts checks it.
   'averagedTestedBy',
+  // This needs a program's onEvaluation.
+  'own',
   'view',
   'members',
   'message',
