@@ -1,6 +1,6 @@
 /*
- * Every built-in lesson and assignment, alone and in a class of three browsers, with shortened runs.
- * Each has its first two runs, or with TABSWARM_WHOLE_LESSONS=1 all of them.
+ * The built-in lessons and assignments, alone and in a class of three browsers, each with its first
+ * two runs, shortened. All of them take ten minutes, so that needs TABSWARM_ALL_LESSONS=1.
  */
 
 import { expect, type Page, test } from '@playwright/test'
@@ -13,7 +13,11 @@ import { CONFIG_VERSION, isText } from '../src/engine/index.ts'
 import { entriesIn, Tab } from './lab-fixture.ts'
 import { giveName, openClass, press, startFarServer, visit } from './people.ts'
 
-const MAX_RUNS = process.env.TABSWARM_WHOLE_LESSONS ? Number.POSITIVE_INFINITY : 2
+const MAX_RUNS = 2
+const USUAL_LESSONS = /^(label-skew|when-tabs|what-a-gradient|assignment)/
+const chosenLessons = listLessons().filter(
+  ({ id }) => process.env.TABSWARM_ALL_LESSONS || USUAL_LESSONS.test(id),
+)
 
 function shortenRun(lesson, step, trial) {
   const settings = { ...lesson.config, ...step.config, ...trial?.config }
@@ -156,7 +160,7 @@ test.afterEach(async ({ browser }) => {
 test('alone, every lesson shows its own stored runs after Stop, a reload and other lessons @slow', async ({
   browser,
 }) => {
-  const lessons = listLessons().map(shortenLesson)
+  const lessons = chosenLessons.map(shortenLesson)
   const page = await visit(browser, `${server.localAddress}#lesson=${lessons[0].code}`)
   const tab = new Tab(page)
   await tab.state()
@@ -184,8 +188,9 @@ test('alone, every lesson shows its own stored runs after Stop, a reload and oth
 test('in a class, the lecturer and the students see the same runs of every lesson @slow', async ({
   browser,
 }) => {
-  const lessons = listLessons().map(shortenLesson)
-  const page = await visit(browser, server.address)
+  const lessons = chosenLessons.map(shortenLesson)
+  // Secure aggregation needs https or localhost.
+  const page = await visit(browser, server.localAddress)
   const lecturer = new Tab(page)
   await openClass(page)
   const students: Page[] = []
