@@ -206,6 +206,9 @@ test('in a class, the lecturer and the students see the same runs of every lesso
     for (const each of everybody) await expectNoRuns(each, lesson)
     await goThrough(lecturer, lesson, async () => {
       if (i >= everybody.length) return
+      await expect
+        .poll(() => entriesIn(everybody[i], 'tabswarm', 'runs'))
+        .toContainEqual(expect.objectContaining({ id: lesson.runIds.get(0), end: 'finished' }))
       await everybody[i].reload()
       for (const each of everybody) await expect.poll(() => new Tab(each).memberCount()).toBe(3)
     })

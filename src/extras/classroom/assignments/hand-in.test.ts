@@ -20,6 +20,7 @@ import { type HandIn, parseHandIn, readHandIn, type Submission } from './file.ts
 import { addSubmissionFiles, useSubmissions } from './handed-in.ts'
 import { renderHandInPage } from './page.ts'
 import type { RowResult } from './results.ts'
+import { wasTrainedHere } from './results.ts'
 import {
   type AssignmentRow,
   findRunForRow,
@@ -417,4 +418,11 @@ describe('the check', () => {
     expect(judge([lesson])).toBe('incomplete')
     expect(judge([]), 'an assignment that the teacher does not have').toBe('unchecked')
   })
+})
+
+it('lets only a simulation of this browser vouch for a file', () => {
+  const ownRun = { simulated: true, backends: [{ name: 'simd' }] }
+  const others = [{ isImported: true }, { simulated: false }, { backends: [null] }]
+  expect(wasTrainedHere(ownRun)).toBe(true)
+  expect(others.filter((other) => wasTrainedHere({ ...ownRun, ...other }))).toEqual([])
 })
