@@ -20,7 +20,7 @@ export const fillFormula: Formula = (m, value) => m.mul(value, 1)
 /** `norm` gives a vector that has the norm in all entries, and `ones` has no operand. */
 export type ElementwiseName = keyof typeof elementwiseFormulas | 'norm' | 'ones'
 
-/** Repeated squaring gives the same bits everywhere, which `**` does not. */
+/** Repeated squaring is bitwise reproducible across browsers, which `**` is not. */
 export function raiseToPower(base: number, exponent: number): number {
   if (exponent === 0) return 1
   const root = raiseToPower(base, Math.floor(exponent / 2))

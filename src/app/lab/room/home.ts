@@ -81,8 +81,8 @@ export function resolveRoom(
 }
 
 /**
- * Returns the room for a link that is not an invitation, such as a link to a lesson. A home room (a
- * browser's default room) is left out: its name and secret are empty.
+ * Returns the room for a link that is not an invitation. A home room (a browser's default room) is
+ * left out: its name and secret are empty.
  */
 export const toRoomAddressUnlessHome = ({ name, secret, isHome }: ShownRoom): RoomAddress =>
   isHome ? { room: '', secret: '' } : { room: name, secret }

@@ -76,7 +76,8 @@ export function suggestRecipeTuning(input: StageInput): StageLayers {
   if (isRecipeTunedFor(recipe, run)) {
     addLayer(recipe.tuning)
     if (isShortRun(input)) addLayer(recipe.shortRunTuning)
-    // Centering would change the filters of a model that is trained already.
+    // Centering would change the filters of a model that is trained already. Whoever turns it off
+    // gets the settings that were tuned without it.
     else if (!run.parent && choices.weightStandardization !== 'none')
       addLayer(recipe.centeredTuning)
   }
